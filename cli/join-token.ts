@@ -2,12 +2,14 @@
 import type { Call, CommandContext } from './command.ts'
 import { readSecret } from './settings.ts'
 
-const BYTES_MAX = 4096
+export const TOKEN_BYTES_MAX = 4096
+/** The token of a new cluster admits the two nodes that it needs to tolerate a failure. */
+export const FIRST_TOKEN_USES = 2
 
 /** Null if no token was given. A literal token on the command line is accepted with a warning. Throws E_USAGE. */
 export const readJoinToken = async (call: Call, session: CommandContext): Promise<string | null> => {
   const flag = call.flags.text('token')
-  if (flag === '-') return (await session.terminal.readAll(BYTES_MAX)).trim()
+  if (flag === '-') return (await session.terminal.readAll(TOKEN_BYTES_MAX)).trim()
   if (flag !== null && !flag.startsWith('file:')) session.terminal.note(warning(session))
   const text = flag ?? session.settings.token
   return text === null ? null : readSecret(text)

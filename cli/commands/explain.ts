@@ -1,6 +1,6 @@
 /** `tutti explain`: explains the state and placement of a pod, workload or node, or the meaning of an error code. */
 import { nearest } from '../../node/api/manifests/nearest.ts'
-import { ERRORS, type ErrorCode } from '../../node/diagnostics/errors.ts'
+import { ERRORS, type ErrorCode, hasCode } from '../../node/diagnostics/errors.ts'
 import type { ExplainView, PodView, WorkloadView } from '../../node/dialects/native/schema/api.ts'
 import { podHealth, podState, workloadCondition } from '../../node/dialects/native/schema/conditions.ts'
 import { argument, type Command, type CommandContext, usage } from '../command.ts'
@@ -50,6 +50,16 @@ const fetchPods = async (
   const matching = pods.filter(podFilter([target], pods))
   return matching.length > 0 ? matching : pods.filter(({ node }) => node === target)
 }
+
+/** Resolves with undefined if the target is a pod or a node. */
+const fetchWorkload = (
+  { target }: ExplainView,
+  { client }: CommandContext,
+): Promise<WorkloadView | undefined> =>
+  client.workload(target).catch(thrown => {
+    if (hasCode(thrown, 'E_NOT_FOUND', 'E_INVALID')) return undefined
+    throw thrown
+  })
 
 const isCrashing = (pod: PodView): boolean =>
   !pod.isNodeDead && (['restarting', 'failed'].includes(podState(pod)) || (pod.failures ?? 0) > 0)
@@ -126,9 +136,7 @@ export const command: Command = {
       const view = await session.client.explain(target.replace(/^node\//, ''))
       const isForPeople = session.format === 'table' || session.format === 'wide'
       const pods = isForPeople ? await fetchPods(view, session) : []
-      const workload = isForPeople
-        ? (await session.client.workloads()).find(({ name }) => name === view.target)
-        : undefined
+      const workload = isForPeople ? await fetchWorkload(view, session) : undefined
       const output = await fetchLastOutput(
         pods.filter(({ node }) => node !== view.target),
         session,

@@ -5,11 +5,11 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Client } from '../client/client.ts'
 import type { CommandContext } from '../command.ts'
+import { FIRST_TOKEN_USES } from '../join-token.ts'
 import { escapeLine } from '../output/escape.ts'
 import type { Style } from '../output/style.ts'
 import type { LEVELS } from './log-format.ts'
 
-const FIRST_TOKEN_USES = 2
 const QUORUM_POLL_MS = 100
 /** The smallest number of voters that tolerates a failure. */
 const VOTERS_MIN = 3

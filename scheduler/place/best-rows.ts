@@ -6,7 +6,7 @@
 
 import { attributeOf } from '../rules/nodes/match.ts'
 import { hasRegions, regionRankOf } from '../rules/nodes/region-ranks.ts'
-import type { Check } from './check.ts'
+import { type Check, fitsAll } from './check.ts'
 import type { NodeColumns } from './columns.ts'
 import type { PlacementRequest } from './request.ts'
 import { compareRows, type RowCosts, RowHeap, rowCosts } from './rows/row-heap.ts'
@@ -24,7 +24,7 @@ type Kind = {
 }
 type KindRows = Kind & { readonly heap: RowHeap }
 
-type Options = {
+export type SearchOptions = {
   readonly columns: NodeColumns
   readonly request: PlacementRequest
   readonly seed: number
@@ -49,7 +49,7 @@ export class BestRows {
   /** How many entries of `columns.taken` have been processed. */
   #seen: number
 
-  constructor(rows: readonly number[], { columns, request, seed, checks, onProbation }: Options) {
+  constructor(rows: readonly number[], { columns, request, seed, checks, onProbation }: SearchOptions) {
     this.#columns = columns
     this.#closing = checks.filter(({ domainOf }) => domainOf === undefined)
     this.#opening = checks.filter(({ domainOf }) => domainOf !== undefined)
@@ -156,9 +156,4 @@ export class BestRows {
     }
     return difference || compareRows(this.#costs, a.heap.first!, b.heap.first!)
   }
-}
-
-const fitsAll = (checks: readonly Check[], row: number): boolean => {
-  for (const check of checks) if (!check.fits(row)) return false
-  return true
 }

@@ -1,4 +1,4 @@
-/** The types of placement filters, which reject infeasible nodes. A row is the index of a node in `NodeColumns`. */
+/** Placement filters, which reject infeasible nodes. A row is the index of a node in `NodeColumns`. */
 
 import type { Phrase } from '../primitives/phrases.ts'
 import type { NodeColumns } from './columns.ts'
@@ -29,3 +29,8 @@ export type Check = {
 
 /** Builds the checks for a request. Returns none if the filter does not apply to it. */
 export type Filter = (request: PlacementRequest, columns: NodeColumns) => readonly Check[]
+
+export const fitsAll = (checks: readonly Check[], row: number): boolean => {
+  for (const check of checks) if (!check.fits(row)) return false
+  return true
+}

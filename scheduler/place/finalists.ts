@@ -8,7 +8,7 @@
  * class has one heap per order, and the first row of each heap is a finalist.
  */
 import { hasRegions, regionRankOf } from '../rules/nodes/region-ranks.ts'
-import type { Check } from './check.ts'
+import { type Check, fitsAll } from './check.ts'
 import type { Preference } from './preferences.ts'
 import { type RowCosts, RowHeap, rowCosts } from './rows/row-heap.ts'
 import { isAvoided, type Ranking, rowCostOf, tieOf } from './scores.ts'
@@ -165,9 +165,4 @@ export class Finalists {
     }
     return found
   }
-}
-
-const fitsAll = (checks: readonly Check[], row: number): boolean => {
-  for (const check of checks) if (!check.fits(row)) return false
-  return true
 }

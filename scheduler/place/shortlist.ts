@@ -6,9 +6,8 @@
  * feasible row of the list is the best feasible row of all.
  */
 import { hasRegions } from '../rules/nodes/region-ranks.ts'
-import type { Check } from './check.ts'
-import type { NodeColumns } from './columns.ts'
-import type { PlacementRequest } from './request.ts'
+import type { SearchOptions } from './best-rows.ts'
+import { fitsAll } from './check.ts'
 import { hasCapacity } from './resources.ts'
 import { rowCostOf, tieOf } from './scores.ts'
 
@@ -17,17 +16,8 @@ const LENGTH_MAX = 64
 
 type Entry = { readonly row: number; readonly cost: number; readonly tie: number }
 
-type Options = {
-  readonly columns: NodeColumns
-  readonly request: PlacementRequest
-  readonly seed: number
-  /** The checks that are not static. */
-  readonly checks: readonly Check[]
-  readonly onProbation: ReadonlySet<number>
-}
-
 /** Whether `rowCostOf` alone ranks the rows, which a `Shortlist` requires. */
-export const isRankedByCost = ({ columns, request, onProbation }: Options): boolean => {
+export const isRankedByCost = ({ columns, request, onProbation }: SearchOptions): boolean => {
   const { place } = request.workload.spec
   return (
     place.strategy !== 'random' &&
@@ -42,7 +32,7 @@ export const isRankedByCost = ({ columns, request, onProbation }: Options): bool
 
 export class Shortlist {
   readonly #eligible: readonly number[]
-  readonly #options: Options
+  readonly #options: SearchOptions
   readonly #costOf: (row: number) => number
   /** In no particular order. */
   readonly #entries: Map<number, Entry>
@@ -52,7 +42,7 @@ export class Shortlist {
   #seen: number
 
   /** `eligible` must be in ascending order. `podCount` is how many pods the group has left to place. */
-  constructor(eligible: readonly number[], podCount: number, options: Options) {
+  constructor(eligible: readonly number[], podCount: number, options: SearchOptions) {
     this.#eligible = eligible
     this.#options = options
     this.#costOf = rowCostOf(options.request, options.columns)
@@ -68,7 +58,7 @@ export class Shortlist {
     let best: Entry | null = null
     for (const entry of this.#entries.values()) {
       if (best !== null && !isBefore(entry.row, entry.cost, entry.tie, best)) continue
-      if (this.#options.checks.every(check => check.fits(entry.row))) best = entry
+      if (fitsAll(this.#options.checks, entry.row)) best = entry
     }
     return best === null ? null : best.row
   }

@@ -8,15 +8,13 @@ import { parseToken } from '../../../node/membership/token.ts'
 import type { Client } from '../../client/client.ts'
 import { clientFor } from '../../client/client-for.ts'
 import { type Call, type Command, type CommandContext, type Flags, usage } from '../../command.ts'
-import { readJoinToken } from '../../join-token.ts'
+import { FIRST_TOKEN_USES, readJoinToken, TOKEN_BYTES_MAX } from '../../join-token.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { command as start } from '../start.ts'
 import { checkHost, DATA_DIRECTORY, type ServiceHost, startService } from './start-service.ts'
 
 /** The first start of a slow machine takes more than a minute. */
 const TIMEOUT_MS = 300_000
-const TOKEN_BYTES_MAX = 4096
-const FIRST_TOKEN_USES = 2
 
 /** The unit decides where the data is. */
 const OPTIONS = (start.options ?? []).filter(({ flags }) => !flags.startsWith('--data '))

@@ -1,6 +1,5 @@
 /** Sites on a busy node: HAProxy serves the requests that it can, and the daemon's built-in proxy serves the rest. */
 import { connect } from 'node:net'
-import { isDeepStrictEqual } from 'node:util'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Certificates } from '../../../node/network/sites/certificates.ts'
@@ -9,6 +8,7 @@ import { HAPROXY } from '../../harness/prerequisites/catalog.ts'
 import { need } from '../../harness/prerequisites/prerequisite.ts'
 import { until } from '../../harness/run-command.ts'
 import { freePort } from '../runtime-ports.ts'
+import { checkRequestCounts } from './request-counts.ts'
 
 const world = new SiteWorld()
 test.before(() => void need(HAPROXY))
@@ -153,24 +153,7 @@ test('a request waits for a workload scaled to zero, and WebSockets are proxied'
 
 test('the requests that HAProxy serves are counted by site, once each', async () => {
   await world.start(certificatesFor(), true)
-  const app = await world.app('app', ({ url }, response) =>
-    response.writeHead(url === '/broken' ? 500 : 404).end(),
-  )
-  const totals: Record<string, number> = {}
-  const counted = (expected: object) =>
-    until('the counts', 10_000, async () => {
-      for (const { site, count, errors } of await world.proxy.takeSiteRequests()) {
-        totals[site.host] = (totals[site.host] ?? 0) + count
-        totals.errors = (totals.errors ?? 0) + errors
-      }
-      return isDeepStrictEqual(totals, expected) || null
-    })
-  await world.serve([site('*.example.com'), site('example.com')], { web: [app.port] })
-  for (const path of ['/', '/broken']) await world.ask({ host: 'example.com', path })
-  await world.ask({ host: 'www.example.com' })
-  await counted({ 'example.com': 2, '*.example.com': 1, errors: 1 })
-  await world.ask({ host: 'example.com' })
-  await counted({ 'example.com': 3, '*.example.com': 1, errors: 1 })
+  await checkRequestCounts(world)
 })
 
 test.run()

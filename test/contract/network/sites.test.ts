@@ -2,12 +2,12 @@
 import { createHash } from 'node:crypto'
 import { connect as connectHttp2, createServer as createHttp2Server } from 'node:http2'
 import { type AddressInfo, connect } from 'node:net'
-import { isDeepStrictEqual } from 'node:util'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { certificatesFor, SiteWorld, site } from '../../harness/network/site-world.ts'
 import { until } from '../../harness/run-command.ts'
 import { freePort } from '../runtime-ports.ts'
+import { checkRequestCounts } from './request-counts.ts'
 
 const world = new SiteWorld()
 test.after.each(() => world.end())
@@ -353,24 +353,7 @@ test('malformed and ambiguous requests reach no pod', async () => {
 
 test('requests and their 5xx responses are counted by site, once each', async () => {
   await world.start(certificatesFor())
-  const app = await world.app('app', ({ url }, response) =>
-    response.writeHead(url === '/broken' ? 500 : 404).end(),
-  )
-  const totals: Record<string, number> = {}
-  const counted = (expected: object) =>
-    until('the counts', 10_000, async () => {
-      for (const { site, count, errors } of await world.proxy.takeSiteRequests()) {
-        totals[site.host] = (totals[site.host] ?? 0) + count
-        totals.errors = (totals.errors ?? 0) + errors
-      }
-      return isDeepStrictEqual(totals, expected) || null
-    })
-  await world.serve([site('*.example.com'), site('example.com')], { web: [app.port] })
-  for (const path of ['/', '/broken']) await world.ask({ host: 'example.com', path })
-  await world.ask({ host: 'www.example.com' })
-  await counted({ 'example.com': 2, '*.example.com': 1, errors: 1 })
-  await world.ask({ host: 'example.com' })
-  await counted({ 'example.com': 3, '*.example.com': 1, errors: 1 })
+  await checkRequestCounts(world)
 })
 
 test.run()
