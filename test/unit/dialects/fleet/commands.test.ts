@@ -134,7 +134,16 @@ test('a failure is ignored only with the - prefix', async () => {
   )
   await unit.started('up')
   assert.is((await unit.stop()).output, 'up\n/\n')
-  assert.is((await runUnit(`ExecStart=/bin/sleep 300\nExecStartPost=/bin/false`)).code, 1)
+  // A process that was only just forked may miss the stop signal.
+  assert.is((await runUnit(`ExecStart=/bin/sleep 300\nExecStartPost=/bin/false\nTimeoutStopSec=1`)).code, 1)
+})
+
+test('after a failed ExecStartPost, a main process that ignores the stop signal is killed after TimeoutStopSec', async () => {
+  const file = `${newFolder()}/ignores`
+  const { code, output } = await runUnit(`TimeoutStopSec=200ms
+ExecStart=/bin/sh -c "trap '' TERM; : >${file}; sleep 30; echo survived"
+ExecStartPost=/bin/sh -c "until [ -e ${file} ]; do sleep 0.02; done; exit 7"`)
+  assert.equal([code, output], [7, ''])
 })
 
 test('a command starts in the root directory, with system and node specifiers expanded', async () => {

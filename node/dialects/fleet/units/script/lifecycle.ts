@@ -180,6 +180,17 @@ const formatTraps = ({ stopSignal }: Lifecycle): readonly string[] =>
     return `trap '${isStop ? stop : ''}${isStop && signal !== 'TERM' ? '' : forward}tutti__woken=yes' ${signal}`
   })
 
+/** Waits until the main process has exited, for at most this many tenths of a second. */
+const formatAwaitExit = (tenthsMax: number): string =>
+  `tutti__count=0; while [ $((tutti__count += 1)) -le ${tenthsMax} ] && kill -0 "$MAINPID" 2>/dev/null; do command -p sleep 0.1; done`
+
+/**
+ * Stops the main process after a failed ExecStartPost. The node is not stopping the pod, so the script itself must send
+ * SIGKILL after TimeoutStopSec: the process may ignore the signal, or miss it right after its fork.
+ */
+const formatAbort = ({ stopSignal, stopTimeoutMs }: Lifecycle): string =>
+  `{ set -- $?; kill -${stopSignal} $tutti__pid; ${formatAwaitExit(Math.ceil(stopTimeoutMs / 100))}; kill -KILL $tutti__pid 2>/dev/null; tutti__wait; return "$1"; }`
+
 const formatRun = (unit: Lifecycle, announce: readonly string[]): readonly string[] => {
   const started = ['tutti__started=yes', ...announce]
   const hold = unit.remains
@@ -187,14 +198,13 @@ const formatRun = (unit: Lifecycle, announce: readonly string[]): readonly strin
     : []
   const main = unit.commands.ExecStart.at(-1)
   if (unit.isOneshot || main === undefined) return [...formatStart(unit, 'return'), ...started, ...hold]
-  const abort = `{ set -- $?; kill -${unit.stopSignal} $tutti__pid; tutti__wait; return "$1"; }`
   const result = unit.successCodes.length === 0 ? '(exit $tutti__status)' : 'tutti__judge $tutti__status'
   return [
     ...formatStart(unit, 'return'),
     '[ -z "$tutti__stopping" ] || return 0',
     `(${formatLoad(unit)}${formatExec(main, LAUNCHER)}) <&9 8>&- 9<&- & tutti__pid=$!`,
     'export MAINPID=$tutti__pid',
-    ...formatSteps(unit, unit.commands.ExecStartPost, abort, formatTimeout(unit)),
+    ...formatSteps(unit, unit.commands.ExecStartPost, formatAbort(unit), formatTimeout(unit)),
     ...started,
     'tutti__wait',
     main.mayFail ? ':' : `${result} || return`,
@@ -208,12 +218,11 @@ const formatRun = (unit: Lifecycle, announce: readonly string[]): readonly strin
  */
 const formatStop = (unit: Lifecycle): readonly string[] => {
   const { ExecStop } = unit.commands
-  const awaitExit = `tutti__count=0; while [ $((tutti__count += 1)) -le ${SIGNAL_TENTHS_MAX} ] && kill -0 "$MAINPID" 2>/dev/null; do command -p sleep 0.1; done`
   return [
     '[ -n "$tutti__started" ] || return 0',
     'tutti__started=',
     ...formatSteps(unit, ExecStop, 'return 0'),
-    ...(ExecStop.at(-1)?.mainSignal ? [awaitExit] : []),
+    ...(ExecStop.at(-1)?.mainSignal ? [formatAwaitExit(SIGNAL_TENTHS_MAX)] : []),
   ]
 }
 
