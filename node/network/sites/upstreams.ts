@@ -1,7 +1,8 @@
 /** Pools of keep-alive HTTP/1.1 connections to pods. */
-import { Pool } from 'undici'
+import { buildConnector } from 'undici'
 import { formatHostPort } from '../../transport/host-port.ts'
 import type { Resolver, Target } from '../proxy/balancer.ts'
+import { ClientPool } from './client-pool.ts'
 
 /** The connect timeout. It allows for one lost SYN, which is retransmitted after 1 s. */
 export const DIAL_MS = 2_000
@@ -13,7 +14,7 @@ export const RESPONSE_HEADER_BYTES_MAX = 32 * 1024
 const IDLE_MS = 4_000
 
 export class Upstreams {
-  readonly #pools = new Map<string, { readonly host: string; readonly pool: Pool }>()
+  readonly #pools = new Map<string, { readonly host: string; readonly pool: ClientPool }>()
   readonly #scheme: 'http' | 'https'
 
   /** With HTTPS, the server's certificate must be valid for the `Host` of each request. */
@@ -21,15 +22,20 @@ export class Upstreams {
     this.#scheme = scheme
   }
 
-  of(target: Pick<Target, 'address' | 'port'>, resolver?: Resolver): Pool {
+  of(target: Pick<Target, 'address' | 'port'>, resolver?: Resolver): ClientPool {
     const host = keyOf(target)
     const key = sharingKeyOf(host, resolver)
     const known = this.#pools.get(key)
     if (known !== undefined) return known.pool
-    const pool = new Pool(`${this.#scheme}://${host}`, {
+    const pool = new ClientPool(`${this.#scheme}://${host}`, {
       allowH2: false,
       maxHeaderSize: RESPONSE_HEADER_BYTES_MAX,
-      connect: { timeout: DIAL_MS, ...(resolver && { lookup: resolver.lookup }) },
+      // One connector for all clients, so that they share its cache of TLS sessions.
+      connect: buildConnector({
+        allowH2: false,
+        timeout: DIAL_MS,
+        ...(resolver && { lookup: resolver.lookup }),
+      }),
       keepAliveTimeout: IDLE_MS,
       // No timeouts: a response may take as long as the application needs.
       headersTimeout: 0,
