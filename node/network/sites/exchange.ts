@@ -243,8 +243,10 @@ export class Exchange implements Handler {
     if (trailers !== null && trailers.length > 0) response.addTrailers(grouped(responseHeaders(trailers)))
     if (this.#encoder !== null) this.#encoder.end()
     else if (this.#smallBody === null) response.end()
-    // Given a string, Node sends the headers and the body in one system call, without a separate copy.
-    else response.end(this.#smallBody.toString('latin1'), 'latin1')
+    else if (http2Of(response) !== null) endWith(response, this.#smallBody)
+    // Writes the responses of one event loop iteration together, as Node does for HTTP/2. Alternating between parsing
+    // and writing costs more CPU time.
+    else setImmediate(endWith, response, this.#smallBody)
   }
 
   onSwitch(rawHeaders: readonly string[], pod: Socket): void {
@@ -290,6 +292,15 @@ export class Exchange implements Handler {
     const reply = textReply(status, text)
     this.#routed.passage?.editResponse(reply.headers)
     send(this.#routed.response, reply)
+  }
+}
+
+const endWith = (response: WebResponse, body: Buffer): void => {
+  try {
+    // Given a string, Node sends the headers and the body in one system call, without a separate copy.
+    if (!isGone(response)) response.end(body.toString('latin1'), 'latin1')
+  } catch (thrown) {
+    failRequest(response, thrown)
   }
 }
 
