@@ -1,10 +1,17 @@
 /** The two systems of the API benchmark: three Tutti nodes, and three kube-apiservers on three etcd nodes. */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { generateKeyPairSync, randomUUID } from 'node:crypto'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { randomUUID } from 'node:crypto'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import {
+  apiServerFlags,
+  etcdUrlFlags,
+  type Flags,
+  formatFlags,
+  writeCredentials,
+} from '../../compat/kubernetes/real/flags.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
 import { ETCD, KUBERNETES_SERVER } from '../../harness/prerequisites/peers.ts'
 import { need } from '../../harness/prerequisites/prerequisite.ts'
@@ -55,33 +62,20 @@ export const startTuttiApi = async (launcher: string): Promise<ApiServers> => {
 const HOSTS = Array.from({ length: NODES }, (_, position) => `127.0.79.${position + 1}`)
 const PORTS = { etcd: 2379, etcdPeers: 2380, api: 6443 } as const
 
-type Flags = Readonly<Record<string, string | number>>
-
 const etcdFlags = (host: string): Flags => ({
   name: host,
   'data-dir': `etcd-${host}`,
-  'listen-client-urls': `http://${host}:${PORTS.etcd}`,
-  'advertise-client-urls': `http://${host}:${PORTS.etcd}`,
-  'listen-peer-urls': `http://${host}:${PORTS.etcdPeers}`,
-  'initial-advertise-peer-urls': `http://${host}:${PORTS.etcdPeers}`,
+  ...etcdUrlFlags(`http://${host}:${PORTS.etcd}`, `http://${host}:${PORTS.etcdPeers}`),
   'initial-cluster': HOSTS.map(each => `${each}=http://${each}:${PORTS.etcdPeers}`).join(),
 })
 
 /** Each server uses the etcd node of its own host, as in kubeadm's stacked topology. */
-const apiServerFlags = (host: string): Flags => ({
-  'etcd-servers': `http://${host}:${PORTS.etcd}`,
-  'bind-address': host,
-  'secure-port': PORTS.api,
+const serverFlags = (host: string): Flags => ({
+  ...apiServerFlags(host, PORTS.api, PORTS.etcd),
   'cert-dir': `certificates-${host}`,
   // A loopback address may be advertised only if the server does not publish its endpoints.
   'advertise-address': host,
   'endpoint-reconciler-type': 'none',
-  'service-cluster-ip-range': '10.96.0.0/16',
-  'token-auth-file': 'tokens.csv',
-  'authorization-mode': 'RBAC',
-  'service-account-issuer': 'https://kubernetes.default.svc',
-  'service-account-key-file': 'account.key',
-  'service-account-signing-key-file': 'account.key',
 })
 
 /** Runs no controller manager and no scheduler, so the peer has less to do than a real control plane. */
@@ -89,18 +83,14 @@ export const startKubernetesApi = async (): Promise<ApiServers> => {
   const [etcd, apiServer] = [need(ETCD), join(need(KUBERNETES_SERVER), 'kube-apiserver')]
   const directory = mkdtempSync(join(tmpdir(), 'tutti-bench-kubernetes-'))
   const token = randomUUID()
-  const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
-  writeFileSync(join(directory, 'account.key'), privateKey.export({ type: 'pkcs1', format: 'pem' }))
-  writeFileSync(join(directory, 'tokens.csv'), `${token},admin,admin,system:masters\n`)
-  const run = (program: string, flags: Flags): ChildProcess => {
-    const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`)
+  writeCredentials(directory, token)
+  const run = (program: string, flags: Flags): ChildProcess =>
     // The kernel ends the child even if this process is killed.
-    return spawn('setpriv', ['--pdeathsig', 'KILL', '--', program, ...args], {
+    spawn('setpriv', ['--pdeathsig', 'KILL', '--', program, ...formatFlags(flags)], {
       cwd: directory,
       stdio: 'ignore',
     })
-  }
-  const children = HOSTS.flatMap(host => [run(etcd, etcdFlags(host)), run(apiServer, apiServerFlags(host))])
+  const children = HOSTS.flatMap(host => [run(etcd, etcdFlags(host)), run(apiServer, serverFlags(host))])
   const exits = children.map(child => new Promise(resolve => child.once('exit', resolve)))
   const servers: ApiServers = {
     token,

@@ -6,7 +6,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ETCD, KUBERNETES_SERVER } from '../../../harness/prerequisites/peers.ts'
 import { need } from '../../../harness/prerequisites/prerequisite.ts'
-import { must, run, until } from '../../../harness/run-command.ts'
+import { run, until } from '../../../harness/run-command.ts'
+import {
+  ACCOUNT_KEY_FILE,
+  apiServerFlags,
+  etcdUrlFlags,
+  type Flags,
+  formatFlags,
+  writeCredentials,
+} from './flags.ts'
 import { simulateNodes } from './simulated-nodes.ts'
 
 const ADDRESS = '127.0.0.1'
@@ -67,10 +75,7 @@ class Server implements RealServer {
     const [etcd, peers, api, controllers, scheduler] = (await freePorts(5)) as Ports
     this.kubeconfig = kubeconfigOf(api)
     writeFileSync(this.#configPath, this.kubeconfig, { mode: 0o600 })
-    writeFileSync(join(this.#directory, 'tokens.csv'), `${TOKEN},admin,admin,system:masters\n`, {
-      mode: 0o600,
-    })
-    must('openssl', ['genrsa', '-out', join(this.#directory, 'account.key'), '2048'])
+    writeCredentials(this.#directory, TOKEN)
     this.#startEtcd(etcd, peers)
     this.#startApi(api, etcd)
     await this.#kubectlWorks('get', '--raw', '/readyz')
@@ -78,7 +83,7 @@ class Server implements RealServer {
     this.#run(this.#programs.controllerManager, {
       ...local,
       'secure-port': controllers,
-      'service-account-private-key-file': 'account.key',
+      'service-account-private-key-file': ACCOUNT_KEY_FILE,
       'root-ca-file': 'certificates/apiserver.crt',
       // Simulated nodes report their status only once.
       'node-monitor-grace-period': '24h',
@@ -88,31 +93,20 @@ class Server implements RealServer {
   }
 
   #startEtcd(port: number, peerPort: number): void {
-    const [clients, peers] = [port, peerPort].map(each => `http://${ADDRESS}:${each}`)
+    const peers = `http://${ADDRESS}:${peerPort}`
     this.#run(this.#programs.etcd, {
       'data-dir': 'etcd',
-      'listen-client-urls': clients,
-      'advertise-client-urls': clients,
-      'listen-peer-urls': peers,
-      'initial-advertise-peer-urls': peers,
+      ...etcdUrlFlags(`http://${ADDRESS}:${port}`, peers),
       'initial-cluster': `default=${peers}`,
     })
   }
 
   #startApi(port: number, etcd: number): void {
     this.#run(this.#programs.apiServer, {
-      'etcd-servers': `http://${ADDRESS}:${etcd}`,
-      'bind-address': ADDRESS,
-      'secure-port': port,
+      ...apiServerFlags(ADDRESS, port, etcd),
       'cert-dir': 'certificates',
       // An address reserved for documentation (RFC 5737). Nothing connects to it.
       'advertise-address': '192.0.2.1',
-      'service-cluster-ip-range': '10.96.0.0/16',
-      'token-auth-file': 'tokens.csv',
-      'authorization-mode': 'RBAC',
-      'service-account-issuer': 'https://kubernetes.default.svc',
-      'service-account-key-file': 'account.key',
-      'service-account-signing-key-file': 'account.key',
     })
   }
 
@@ -166,11 +160,6 @@ class Server implements RealServer {
     rmSync(this.#directory, { recursive: true, force: true, maxRetries: 20, retryDelay: 100 })
   }
 }
-
-type Flags = Readonly<Record<string, string | number | undefined>>
-
-const formatFlags = (flags: Flags): readonly string[] =>
-  Object.entries(flags).map(([name, value]) => `--${name}=${value}`)
 
 type Ports = [number, number, number, number, number]
 
