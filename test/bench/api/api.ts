@@ -9,8 +9,8 @@ import { type BenchOptions, type Report, rowOf } from '../row.ts'
 import { createDeployments, patchDeployments, residentMB } from './patches.ts'
 import { type ApiServers, buildLauncher, startKubernetesApi, startTuttiApi } from './servers.ts'
 
-const CLIENTS = [1, 64] as const
-const CLIENTS_MAX = Math.max(...CLIENTS)
+/** Also the least number of Deployments, so that `--clients` does not change how warm the servers are. */
+const WARM_UP_CLIENTS = 64
 const WARM_UP_MS = 10_000
 /** A measurement lasts this many times `--seconds`, so that it includes several snapshots and garbage collections. */
 const ROUNDS = 5
@@ -42,17 +42,17 @@ export const benchApi = async (options: BenchOptions, report: Report): Promise<v
 /** Yields the same figures in the same order for both systems. Memory is the resident total of all their processes. */
 async function* measure(
   start: () => Promise<ApiServers>,
-  { seconds, isQuick }: BenchOptions,
+  { clients: clientCounts, seconds, isQuick }: BenchOptions,
   progress: (text: string) => void,
 ): AsyncGenerator<Figure> {
   progress('starting')
   const servers = await start()
   try {
-    await createDeployments(servers, CLIENTS_MAX)
+    await createDeployments(servers, Math.max(WARM_UP_CLIENTS, ...clientCounts))
     yield { name: 'MB before the load', clients: 0, value: residentMB(servers) }
     progress('warming up')
-    await patchDeployments(servers, { clients: CLIENTS_MAX, forMs: WARM_UP_MS })
-    for (const clients of CLIENTS) {
+    await patchDeployments(servers, { clients: WARM_UP_CLIENTS, forMs: WARM_UP_MS })
+    for (const clients of clientCounts) {
       progress(`${clients} clients`)
       const load = await patchDeployments(servers, { clients, forMs: ROUNDS * seconds * 1_000 })
       yield { name: 'patches/s', clients, value: load.perSecond }

@@ -3,6 +3,8 @@ import type { BenchOptions, Report } from '../row.ts'
 
 export type Benchmark = {
   load(): Promise<(options: BenchOptions, report: Report) => Promise<void>>
+  /** The default of `--clients`, if it differs from that of the other benchmarks. */
+  readonly clients?: readonly number[]
   /** The defaults of the options in quick mode. A benchmark shortens its other settings by `isQuick`. */
   readonly quick: Partial<BenchOptions>
   /** What quick mode leaves out. README.md has the same text. */
@@ -19,6 +21,7 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
   },
   api: {
     load: async () => (await import('../api/api.ts')).benchApi,
+    clients: [1, 64],
     quick: { seconds: 2 },
     quickOmits: 'the memory after the load; measurements are a third shorter',
   },

@@ -28,12 +28,12 @@ export const parseCommandLine = (args: readonly string[]) =>
 
 type Flags = ReturnType<typeof parseCommandLine>['values']
 
-export const buildOptions = (flags: Flags, benchmark: Pick<Benchmark, 'quick'>): BenchOptions => {
+export const buildOptions = (flags: Flags, benchmark: Pick<Benchmark, 'quick' | 'clients'>): BenchOptions => {
   const quick = flags.quick ? benchmark.quick : {}
   return {
     isQuick: flags.quick,
     seconds: parseNumber(flags.seconds) ?? quick.seconds ?? 3,
-    clients: parseNumbers(flags.clients) ?? quick.clients ?? [1, 16, 64, 256],
+    clients: parseNumbers(flags.clients) ?? quick.clients ?? benchmark.clients ?? [1, 16, 64, 256],
     trials: parseNumber(flags.trials) ?? quick.trials ?? null,
     nodes: parseNumbers(flags.nodes) ?? quick.nodes ?? null,
     pods: parseNumber(flags.pods) ?? quick.pods ?? 50,

@@ -37,6 +37,11 @@ test('a flag overrides quick mode, which overrides the defaults', () => {
   assert.equal([pods(), pods('--quick'), pods('--quick', '--pods', '3')], [50, 7, 3])
 })
 
+test('--clients overrides the default of a benchmark', () => {
+  assert.equal(optionsOf('api').clients, [1, 64])
+  assert.equal(optionsOf('api', '--quick', '--clients', '8,128').clients, [8, 128])
+})
+
 test('each row is printed and saved when it is reported, below one header', () => {
   const lines: string[][] = []
   const saved: Row[] = []
