@@ -103,10 +103,10 @@ test('`kubectl apply` of a new Deployment costs one more linearizable read, for 
   assert.equal(work, { linearReads: 1, translations: 1, checks: 1 })
 })
 
-test('`docker service create` costs one linearizable read, one translation and one validation', async () => {
+test('`docker service create` costs one translation, one validation and no linearizable read', async () => {
   const service = { Name: 'service', TaskTemplate: { ContainerSpec: { Image: 'busybox' } } }
   const work = await workOf(SERVICES, () => send(201, 'POST', '/services/create', service))
-  assert.equal(work, { linearReads: 1, translations: 1, checks: 1 })
+  assert.equal(work, { linearReads: 0, translations: 1, checks: 1 })
 })
 
 test('`docker run -d` costs one linearizable read, one translation and one validation', async () => {

@@ -3,9 +3,9 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { JsonMap } from '../../../../node/api/manifests/json.ts'
-import { restoreState, type State, snapshotOf } from '../../../../scheduler/index.ts'
 import { closeAll, startApiCluster } from '../../../harness/api/api-cluster.ts'
 import { ask, type Endpoint } from '../../../harness/api/client.ts'
+import { whileLagging } from '../../../harness/api/lagging-node.ts'
 import { APPS, deployment } from './controllers/cluster.ts'
 
 const { world, directory } = await startApiCluster(['ash', 'birch'])
@@ -28,24 +28,7 @@ const send = async (
   assert.is(response.status, status, `${method} ${path} returned ${response.text}`)
 }
 
-/** Freezes birch's state during `act`, until birch does a linearizable read or a write. */
-const whileBirchLags = async (act: () => Promise<void>): Promise<void> => {
-  const { consensus } = world.deps('birch')
-  const { state, barrier, submit } = consensus
-  let old: State | null = restoreState(snapshotOf(state()))
-  Object.assign(consensus, {
-    state: () => old ?? state(),
-    barrier: (...input: Parameters<typeof barrier>) => {
-      old = null
-      return barrier(...input)
-    },
-    submit: (...input: Parameters<typeof submit>) => {
-      old = null
-      return submit(...input)
-    },
-  })
-  await act().finally(() => Object.assign(consensus, { state, barrier, submit }))
-}
+const whileBirchLags = (act: () => Promise<void>): Promise<void> => whileLagging(world, 'birch', act)
 
 const countOf = (name: string): number | undefined => world.log.state.workloads.get(name)?.spec.count
 

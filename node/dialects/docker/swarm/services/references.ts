@@ -72,6 +72,8 @@ const namesIn = (document: Json | null): ReadonlySet<string> => {
   return names
 }
 
+export const hasReferences = (document: Json): boolean => namesIn(document).size > 0
+
 /**
  * Replaces IDs with names. Throws for an unknown object, unless the service already references it, which other APIs
  * allow.

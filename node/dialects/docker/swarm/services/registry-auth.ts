@@ -76,7 +76,9 @@ export const withOwnCredentials = async <Result>(
   deps: Pick<DockerDeps, 'gateway'>,
   request: ApiRequest,
   act: () => Promise<Result>,
-): Promise<Result> => (parseAuth(request) === null ? act() : (await transaction(deps, request, act)).result)
+): Promise<Result> => (hasCredentials(request) ? (await transaction(deps, request, act)).result : act())
+
+export const hasCredentials = (request: ApiRequest): boolean => parseAuth(request) !== null
 
 /** Returns null if the request has no credentials. Clients send an empty map for registries without a login. */
 const parseAuth = ({ headers }: ApiRequest): JsonMap | null => {

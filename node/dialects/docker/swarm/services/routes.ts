@@ -3,17 +3,19 @@ import type { Workload } from '../../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { isMap, type Json, type JsonMap } from '../../../../api/manifests/json.ts'
 import { renderDocument } from '../../../../api/manifests/shared-workload.ts'
+import { readForWrite } from '../../../../api/operations/operation.ts'
+import { ownName } from '../../../../api/requests/access.ts'
 import { empty, json } from '../../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
-import { type Route, route } from '../../../../api/requests/route.ts'
-import { conflict, type Failure, insteadOf, invalid } from '../../../../diagnostics/errors.ts'
+import { type Handler, type Route, route } from '../../../../api/requests/route.ts'
+import { conflict, type Failure, hasCode, insteadOf, invalid } from '../../../../diagnostics/errors.ts'
 import { randomName } from '../../containers/lifecycle/names.ts'
 import type { DockerDeps } from '../../protocol/deps.ts'
 import { outOfSequence, readVersion } from '../../protocol/object-version.ts'
 import { findService } from './find.ts'
 import { constraintWarnings } from './place.ts'
-import { withNames } from './references.ts'
-import { keepCredentials, withOwnCredentials } from './registry-auth.ts'
+import { hasReferences, withNames } from './references.ts'
+import { hasCredentials, keepCredentials, withOwnCredentials } from './registry-auth.ts'
 import { SERVICES } from './translation.ts'
 import { serviceId } from './view-services.ts'
 
@@ -35,54 +37,63 @@ export const serviceRoutes = (deps: DockerDeps): readonly Route[] => {
     })
     return keepCredentials(request, named, row, operations)
   }
-  return [
-    route('POST', '/services/create', workloads.applyDocument.access, async request => {
-      const { document, applied } = await withOwnCredentials(deps, request, async () => {
-        const given = await readDocument(request, null)
-        const name = nameOf(given) || randomName(gateway.state(), randomId)
-        const document = { ...(given as JsonMap), Name: name }
-        const input = { name, document, translation: SERVICES, lock: 0 }
-        const applied = await workloads.applyDocument
-          .run(request, input)
-          .catch(insteadOf('E_CONFLICT', taken(name)))
-        return { document, applied }
+
+  const create: Handler = async request => {
+    const body = serviceSpecOf(await request.body())
+    // The document would be merged into a row that has been removed on other nodes.
+    const isTaken = gateway.state().workloads.has(ownName(nameOf(body), request.caller))
+    if (isTaken || (await usesOtherRows(request))) await readForWrite(deps, request)
+    const { document, applied } = await withOwnCredentials(deps, request, async () => {
+      const given = await readDocument(request, null)
+      const name = nameOf(given) || randomName(gateway.state(), randomId)
+      const document = { ...(given as JsonMap), Name: name }
+      const input = { name, document, translation: SERVICES, lock: 0 }
+      const applied = await workloads.applyDocument
+        .run(request, input)
+        .catch(insteadOf('E_CONFLICT', taken(name)))
+      return { document, applied }
+    })
+    const state = gateway.state()
+    const ID = serviceId(state, findService(state, applied.name, request.caller))
+    const Warnings = [...applied.warnings, ...warningsOf(document)]
+    return json({ ID, ...(Warnings.length === 0 ? {} : { Warnings }) }, 201)
+  }
+
+  const update: Handler = async (request, { name: text = '' }) => {
+    const lock = readVersion(request, 'service')
+    const isRollback = request.query.rollback === 'previous'
+    // A rollback has no lock. Any other update builds on the version that the client has read.
+    if (isRollback || gateway.state().index < lock || (await usesOtherRows(request)))
+      await readForWrite(deps, request)
+    const row = findService(gateway.state(), text, request.caller)
+    const { name } = row.spec
+    if (isRollback) {
+      if (row.modifiedIndex > lock) throw outOfSequence('the service')
+      await workloads.rollback
+        .run(request, { name, version: null })
+        .catch(insteadOf('E_CONFLICT', withoutPrevious(name)))
+      return json({ Warnings: null })
+    }
+    return withOwnCredentials(deps, request, async () => {
+      const document = await readDocument(request, row)
+      if (nameOf(document) !== name)
+        throw invalid({ message: 'renaming services is not supported', why: `the service is called ${name}` })
+      const input = { name, document, translation: SERVICES, lock }
+      const { warnings } = await workloads.applyDocument.run(request, input).catch(thrown => {
+        if (!hasCode(thrown, 'E_CONFLICT')) throw thrown
+        // Throws E_NOT_FOUND if the conflict was the service's removal.
+        findService(gateway.state(), text, request.caller)
+        throw outOfSequence('the service')
       })
-      const state = gateway.state()
-      const ID = serviceId(state, findService(state, applied.name, request.caller))
-      const Warnings = [...applied.warnings, ...warningsOf(document)]
-      return json({ ID, ...(Warnings.length === 0 ? {} : { Warnings }) }, 201)
-    }),
-    route(
-      'POST',
-      '/services/:name/update',
-      workloads.applyDocument.access,
-      async (request, { name: text = '' }) => {
-        const lock = readVersion(request, 'service')
-        const row = findService(gateway.state(), text, request.caller)
-        const { name } = row.spec
-        if (request.query.rollback === 'previous') {
-          if (row.modifiedIndex > lock) throw outOfSequence('the service')
-          await workloads.rollback
-            .run(request, { name, version: null })
-            .catch(insteadOf('E_CONFLICT', withoutPrevious(name)))
-          return json({ Warnings: null })
-        }
-        return withOwnCredentials(deps, request, async () => {
-          const document = await readDocument(request, row)
-          if (nameOf(document) !== name)
-            throw invalid({
-              message: 'renaming services is not supported',
-              why: `the service is called ${name}`,
-            })
-          const input = { name, document, translation: SERVICES, lock }
-          const { warnings } = await workloads.applyDocument
-            .run(request, input)
-            .catch(insteadOf('E_CONFLICT', outOfSequence('the service')))
-          const Warnings = [...warnings, ...warningsOf(document)]
-          return json({ Warnings: Warnings.length === 0 ? null : Warnings })
-        })
-      },
-    ),
+      const Warnings = [...warnings, ...warningsOf(document)]
+      return json({ Warnings: Warnings.length === 0 ? null : Warnings })
+    })
+  }
+
+  const { access } = workloads.applyDocument
+  return [
+    { ...route('POST', '/services/create', access, create), isOptimistic: true },
+    { ...route('POST', '/services/:name/update', access, update), isOptimistic: true },
     route('DELETE', '/services/:name', workloads.remove.access, async (request, { name: text = '' }) => {
       const { spec } = findService(gateway.state(), text, request.caller)
       await workloads.remove.run(request, { name: spec.name })
@@ -90,6 +101,10 @@ export const serviceRoutes = (deps: DockerDeps): readonly Route[] => {
     }),
   ]
 }
+
+/** The log checks only the service's own row, so a request that uses other rows needs the latest state. */
+const usesOtherRows = async (request: ApiRequest): Promise<boolean> =>
+  hasCredentials(request) || hasReferences((await request.body()) as Json)
 
 const serviceSpecOf = (body: unknown): JsonMap => {
   if (isMap(body)) return body
