@@ -27,6 +27,9 @@ const MISSING = /^(msgpackr-extract|bufferutil|utf-8-validate)$/
 /** The native addon for pseudo-terminals. Its binary for each CPU architecture is copied next to the bundle. */
 const ADDON = /^(@lydell\/node-pty-linux-(?:x64|arm64))\/pty\.node$/
 
+/** Keeps the lines of the minified bundle short, because Node.js prints the line of an uncaught error. */
+const LINE_LENGTH_MAX = 160
+
 /** `npm install` and `npm ci` in a clone call `prepare` too. A clone runs its sources, so there is nothing to build. */
 const isInstallOfClone =
   ['install', 'ci'].includes(process.env.npm_command) && process.env.npm_config_local_prefix === ROOT
@@ -65,6 +68,22 @@ const sourceUrls = {
     })
     build.onLoad({ filter: /.*/, namespace: 'missing' }, ({ path }) => ({
       contents: `throw new Error(${JSON.stringify(`${path} is not part of Tutti's package`)})`,
+    }))
+  },
+}
+
+/**
+ * An esbuild plugin that loads `node:http` as CommonJS. An ES import would evaluate its lazy export `WebSocket`, and so
+ * load Node's own copy of undici, which takes several megabytes.
+ */
+const lazyHttp = {
+  name: 'lazy-http',
+  setup(build) {
+    build.onResolve({ filter: /^(?:node:)?http$/ }, ({ kind }) =>
+      kind === 'import-statement' ? { path: 'http', namespace: 'builtin' } : undefined,
+    )
+    build.onLoad({ filter: /.*/, namespace: 'builtin' }, () => ({
+      contents: "module.exports = process.getBuiltinModule('node:http')",
     }))
   },
 }
@@ -131,12 +150,16 @@ if (!isInstallOfClone) {
     platform: 'node',
     target: 'node24',
     legalComments: 'none',
+    // V8 keeps all loaded source text in memory, at two bytes per character if a comment is not Latin-1. Names stay as
+    // they are, for stack traces.
+    minifyWhitespace: true,
+    lineLimit: LINE_LENGTH_MAX,
     logLevel: 'warning',
     // Bundled CommonJS packages need a `require` function.
     banner: {
       js: "import { createRequire as makeRequire } from 'node:module'\nconst require = makeRequire(import.meta.url)",
     },
-    plugins: [sourceUrls],
+    plugins: [sourceUrls, lazyHttp],
     loader: { '.node': 'copy' },
   })
   rmSync(join(OUTPUT, 'addons'), { recursive: true, force: true })

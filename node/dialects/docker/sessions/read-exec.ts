@@ -1,5 +1,5 @@
 /** Parses the bodies of `exec/create` and `exec/start`. Pure. */
-import { z } from 'zod'
+import * as z from 'zod'
 import { type Failure, invalid } from '../../../diagnostics/errors.ts'
 import type { Container } from '../model/containers.ts'
 import type { StreamConfig } from '../protocol/hijack.ts'

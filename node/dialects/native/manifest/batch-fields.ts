@@ -1,5 +1,5 @@
 /** The workload file fields for batch jobs and their schedules. */
-import { z } from 'zod'
+import * as z from 'zod'
 import type { Schedule, WorkloadSpec } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
 import { isInterval, parseDuration, parseInterval } from '../../../api/manifests/quantities.ts'

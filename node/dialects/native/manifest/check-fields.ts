@@ -1,6 +1,6 @@
 /** The workload file fields for a container's health checks and lifecycle hooks, and their conversion to a spec. */
 
-import { z } from 'zod'
+import * as z from 'zod'
 import type { HealthCheck, Hook, Port } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
 import { nearest } from '../../../api/manifests/nearest.ts'

@@ -1,5 +1,5 @@
 /** The workload file fields for a container, and their conversion to a container spec. */
-import { z } from 'zod'
+import * as z from 'zod'
 import type {
   ContainerSpec,
   Download,

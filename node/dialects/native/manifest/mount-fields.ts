@@ -2,7 +2,7 @@
  * The workload file fields for mounts and `envFrom`. In a file, a mount's source fields are inline next to `path`; a
  * spec nests them in `source`.
  */
-import { z } from 'zod'
+import * as z from 'zod'
 import type { EnvSource, FileSource, Mount, MountSource } from '../../../../scheduler/index.ts'
 import { parseMount } from '../../../api/manifests/docker-flags.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'

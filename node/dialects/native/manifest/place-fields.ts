@@ -1,5 +1,5 @@
 /** The workload file fields for placement: node constraints, tolerations, pod affinity and spreading. */
-import { z } from 'zod'
+import * as z from 'zod'
 import type { Constraint, PlacePolicy, PodAffinity, Toleration } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
 import { parseConstraint, SOFT_WEIGHT_DEFAULT } from '../../../api/manifests/quantities.ts'

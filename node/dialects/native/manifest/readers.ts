@@ -3,7 +3,7 @@
  * completes a sentence that begins with the field's path.
  */
 
-import { z } from 'zod'
+import * as z from 'zod'
 import { formatValue, type Parsed } from '../../../api/manifests/quantities.ts'
 import { findShellSyntax, splitWords, type Words } from '../../../api/manifests/shell-words.ts'
 

@@ -3,7 +3,7 @@
  * service spec. Also scale to zero.
  */
 
-import { z } from 'zod'
+import * as z from 'zod'
 import type { Port, ServicePort, ServiceSpec, WorkloadSpec } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
 import { formatValue, type Parsed, parseInterval, parsePort } from '../../../api/manifests/quantities.ts'

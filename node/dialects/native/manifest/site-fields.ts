@@ -3,7 +3,7 @@
  * service.
  */
 
-import { z } from 'zod'
+import * as z from 'zod'
 import { findRedirectTarget, type ServiceSpec, type Site } from '../../../../scheduler/index.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
 import { formatValue, type Parsed } from '../../../api/manifests/quantities.ts'

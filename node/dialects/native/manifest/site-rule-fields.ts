@@ -3,7 +3,7 @@
  * `ruleShape`.
  */
 
-import { z } from 'zod'
+import * as z from 'zod'
 import {
   escapeReplacement,
   findSyntaxProblem,

@@ -3,7 +3,7 @@
  * nodes.
  */
 
-import { z } from 'zod'
+import * as z from 'zod'
 import {
   type Autoscale,
   sitesInLabels,

@@ -2,7 +2,7 @@
  * The strict zod schema of a workload file. workload-file.ts fills in the defaults. Each field has a comment for users,
  * which `npm run docs` copies into the JSON Schema for editors.
  */
-import { z } from 'zod'
+import * as z from 'zod'
 import { isWorkloadName, LABEL_KEY } from '../../../../scheduler/index.ts'
 import { formatValue, parseDuration, parseInterval } from '../../../api/manifests/quantities.ts'
 import { batchShape } from './batch-fields.ts'
