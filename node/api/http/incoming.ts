@@ -5,6 +5,7 @@ import { invalid } from '../../diagnostics/errors.ts'
 import type { Caller } from '../../peers/caller.ts'
 import type { IncomingRequest } from '../../peers/forwarding.ts'
 import { setField } from '../manifests/json.ts'
+import { withSignalOf } from '../requests/lazy-signal.ts'
 import type { ApiRequest } from '../requests/request.ts'
 import type { RequestHead } from '../requests/route.ts'
 import { bodyReaders, type RequestBody } from './body.ts'
@@ -38,7 +39,7 @@ export const buildRequest = (
   const [path, text] = splitOnce(message.url ?? '', '?')
   if (!path.startsWith('/')) throw invalid('the request target must be a path')
   const parameters = parseQuery(text)
-  return {
+  return withSignalOf(exchange, {
     method: message.method ?? '',
     path,
     query: lastValuesOf(parameters),
@@ -47,11 +48,8 @@ export const buildRequest = (
     caller,
     requestId: requestIdOf(message, randomId),
     isForwarded: false,
-    get signal() {
-      return exchange.signal
-    },
     ...bodyReaders(body, clock),
-  }
+  })
 }
 
 /** Builds the request for a call that another node has forwarded. */

@@ -7,22 +7,20 @@ import { readConsistency } from '../../../api/gateway/consistency.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
 import { type Call, WRITE_TIMEOUT_MS } from '../../../api/operations/operation.ts'
 import type { ViewInput } from '../../../api/operations/view-input.ts'
+import { withSignalOf } from '../../../api/requests/lazy-signal.ts'
 import { json, type Reply } from '../../../api/requests/reply.ts'
 import { type ApiRequest, queryTimeout } from '../../../api/requests/request.ts'
 import type { Failure } from '../../../diagnostics/errors.ts'
 import type { ErrorBody, List, WriteResult } from '../schema/api.ts'
 
 /** Builds the call context for an operation, with the client's `?timeout=` and `?consistency=`. Throws E_INVALID. */
-export const callOf = (request: ApiRequest): Call => ({
-  caller: request.caller,
-  requestId: request.requestId,
-  // A getter, so that the signal is created only for operations that use it.
-  get signal() {
-    return request.signal
-  },
-  timeoutMs: queryTimeout(request, WRITE_TIMEOUT_MS),
-  consistency: readConsistency(request, 'linear'),
-})
+export const callOf = (request: ApiRequest): Call =>
+  withSignalOf(request, {
+    caller: request.caller,
+    requestId: request.requestId,
+    timeoutMs: queryTimeout(request, WRITE_TIMEOUT_MS),
+    consistency: readConsistency(request, 'linear'),
+  })
 
 /** The response to a write. Picks the fields of `WriteResult`, because callers pass an operation's whole result. */
 export const written = (result: Omit<WriteResult, 'apiVersion'>): Reply<WriteResult> => {
