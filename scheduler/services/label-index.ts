@@ -7,47 +7,43 @@ import type { PodTemplate } from '../model/pod.ts'
 import type { Service } from '../model/service.ts'
 import type { Workload } from '../model/workload.ts'
 import { bareName, namespaceOf } from '../names/namespace.ts'
+import { isSame } from '../primitives/canonical.ts'
 import { WORKLOAD_LABEL } from './selected.ts'
 
 const NONE: ReadonlySet<string> = new Set()
 
-/** Lists the current and past templates, because pods of older generations keep their own labels. */
-const templatesOf = ({ spec, past }: Workload): readonly PodTemplate[] => [
-  spec.pod,
-  ...past.map(({ pod }) => pod),
+type Labels = PodTemplate['labels']
+
+/** Lists the labels of the current and past templates, because pods of older generations keep their own labels. */
+const labelSetsOf = ({ spec, past }: Workload): readonly Labels[] => [
+  spec.pod.labels,
+  ...past.map(({ pod }) => pod.labels),
 ]
 
 export class LabelIndex {
   /** Workload names by index key. */
   readonly #names = new Map<string, Set<string>>()
-  readonly #known = new Map<
-    string,
-    { readonly templates: readonly PodTemplate[]; readonly keys: Set<string> }
-  >()
+  readonly #known = new Map<string, { readonly labelSets: readonly Labels[]; readonly keys: Set<string> }>()
 
   /** Indexes a workload, or removes it if it is undefined. Returns the union of its old and new keys. */
   put(name: string, workload: Workload | undefined): ReadonlySet<string> {
     const known = this.#known.get(name)
-    const templates = workload === undefined ? [] : templatesOf(workload)
-    // Fast path: most writes to a workload are status updates, which leave its templates unchanged.
-    if (
-      known?.templates.length === templates.length &&
-      templates.every((one, at) => one === known.templates[at])
-    )
-      return known.keys
+    const labelSets = workload === undefined ? [] : labelSetsOf(workload)
+    // Fast path: most writes to a workload leave its labels unchanged.
+    if (known !== undefined && isSame(known.labelSets, labelSets)) return known.keys
     this.#delete(name)
     if (workload === undefined) return known?.keys ?? NONE
     const namespace = namespaceOf(name)
     const bare = bareName(name)
     const keys = new Set([namespace, keyOf(namespace, WORKLOAD_LABEL, bare)])
-    for (const { labels } of templates)
+    for (const labels of labelSets)
       for (const [key, value] of Object.entries(labels)) keys.add(keyOf(namespace, key, value))
     for (const key of keys) {
       const names = this.#names.get(key)
       if (names) names.add(name)
       else this.#names.set(key, new Set([name]))
     }
-    this.#known.set(name, { templates, keys })
+    this.#known.set(name, { labelSets, keys })
     return known === undefined ? keys : keys.union(known.keys)
   }
 
