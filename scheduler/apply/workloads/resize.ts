@@ -6,15 +6,15 @@ import { isOwner, isReady } from '../../model/lifecycle.ts'
 import type { Pod } from '../../model/pod.ts'
 import { desiredSlots } from '../../model/slots.ts'
 import type { Workload } from '../../model/workload.ts'
+import { without } from '../../primitives/without.ts'
 import { attributeOf } from '../../rules/nodes/match.ts'
 import { podsOfSlot, type Tables } from '../../state/tables.ts'
 import { isOldEntry } from '../protocol.ts'
 
 /** Returns the workload with a new count. Scaling up refills excluded slots first. */
 export const resize = (tables: Tables, workload: Workload, count: number): Workload => {
-  const { excludedSlots: excluded = [], ...rest } = workload
-  const { spec } = workload
-  const resized = { ...rest, spec: { ...spec, count } }
+  const { spec, excludedSlots: excluded = [] } = workload
+  const resized = { ...without(workload, ['excludedSlots']), spec: { ...spec, count } }
   const grownBy = count - spec.count
   const left = grownBy >= 0 ? excluded.slice(grownBy) : gapsIn(chooseSlots(tables, workload, count))
   return left.length === 0 ? resized : { ...resized, excludedSlots: left }

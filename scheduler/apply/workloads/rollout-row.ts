@@ -7,6 +7,7 @@ import type { Pod } from '../../model/pod.ts'
 import { isTemplate } from '../../model/slots.ts'
 import type { Workload } from '../../model/workload.ts'
 import type { Rollout } from '../../model/workload-parts/rollout.ts'
+import { without } from '../../primitives/without.ts'
 import { isOutdated } from '../../rules/pods/replacement.ts'
 import { isOver } from '../../rules/workloads/rollout.ts'
 import { podsOfWorkload, type Tables } from '../../state/tables.ts'
@@ -25,7 +26,8 @@ export const withRollout = (
   cause: Cause,
 ): Workload => {
   if (isOldEntry(tables)) return next
-  const { rollout, ...row } = next
+  const { rollout } = next
+  const row = without(next, ['rollout'])
   const { spec, generation } = row
   const begun = { state: 'running', startedAtMs: atMs, readyCount: 0, progressedAtMs: atMs } as const
   if (generation !== before.generation) {

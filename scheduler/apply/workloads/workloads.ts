@@ -4,6 +4,7 @@ import { isOwner } from '../../model/lifecycle.ts'
 import type { Pod } from '../../model/pod.ts'
 import type { Origin, Version, Workload } from '../../model/workload.ts'
 import { isSame } from '../../primitives/canonical.ts'
+import { without } from '../../primitives/without.ts'
 import { sameLease } from '../../rules/pods/lease.ts'
 import { dependencyCycle, startsAfter } from '../../rules/workloads/dependencies.ts'
 import { versionBefore, wasAvailable } from '../../rules/workloads/rollout.ts'
@@ -100,12 +101,8 @@ const changeWorkload = (
   const noCapacity = adjusted && checkAdjusted(tables, adjusted)
   if (noCapacity) return noCapacity
   const next = isReplaced ? nextGeneration(tables, rememberVersion(tables, before, spec, step.atMs)) : before
-  const {
-    hasStarted: _started,
-    assigned: _assigned,
-    keepsFrom,
-    ...resized
-  } = resize(tables, next, spec.count)
+  const { keepsFrom } = next
+  const resized = without(resize(tables, next, spec.count), ['hasStarted', 'assigned', 'keepsFrom'])
   const reuse = isReplaced || keepsFrom === undefined ? {} : { keepsFrom }
   const started = staysStarted(tables, before, desired) ? { hasStarted: true as const } : {}
   const origin = isReplaced ? originOf(tables, step) : {}
@@ -234,12 +231,9 @@ const nextGeneration = (tables: Tables, workload: Workload): Workload => {
 /** Stores a changed workload. Every change by a client wakes a workload that is scaled to zero. */
 const put = (tables: Tables, workload: Workload, step: ApplyContext, cause: Cause = {}): void => {
   const before = tables.workloads.get(workload.spec.name)!
-  const {
-    isAsleep: _asleep,
-    usedAtMs: _usedAtMs,
-    batch,
-    ...row
-  } = withRollout(tables, before, workload, step, cause)
+  const next = withRollout(tables, before, workload, step, cause)
+  const { batch } = next
+  const row = without(next, ['isAsleep', 'usedAtMs', 'batch'])
   tables.workloads.set(row.spec.name, {
     ...row,
     ...(batch && keepsBatch(before, row) ? { batch } : {}),
