@@ -53,6 +53,8 @@ export class Status {
   readonly isReluctant: boolean
   /** How long this node may stall. 0 unless it is overloaded. */
   readonly stallTicks: number
+  /** How long the leader may stall, according to its last heartbeat. 0 without a leader, and on the leader. */
+  readonly leaderStallTicks: number
   readonly commitIndex: number
   /** The highest commit index seen in any message. It may be beyond the end of the log. */
   readonly commitHeard: number
@@ -89,6 +91,7 @@ export class Status {
     this.quietTicks = core.quietTicks
     this.isReluctant = core.isReluctant
     this.stallTicks = core.stallTicks
+    this.leaderStallTicks = core.leaderStallTicks
     this.commitIndex = core.commitIndex
     this.commitHeard = Math.max(core.commitHeard, core.commitIndex)
     this.ticksSinceCommitHeard = core.ticksSinceCommitHeard

@@ -86,6 +86,11 @@ export type ConsensusStatus = {
   readonly writes: WriteTimes | null
   /** Why this node should not lead. Null if it may lead. */
   readonly unfit: Unfit | null
+  /**
+   * How much stalls extend this node's election timeout: its own, or those of the last leader that it followed. On a new
+   * leader, this is how much they may have delayed its election. 0 on healthy machines.
+   */
+  readonly electionDelayMs: number
   /** The error message after a disk failure has stopped Raft on this node. Otherwise null. */
   readonly fatal: string | null
 }

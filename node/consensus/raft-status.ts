@@ -79,6 +79,7 @@ export const statusOf = (
     readonly contactAgeMs: number | null
     readonly writes: WriteTimes | null
     readonly unfit: Unfit | null
+    readonly electionDelayMs: number
   },
 ): ConsensusStatus => {
   const isLeader = status.role === 'leader'
@@ -113,6 +114,7 @@ export const statusOf = (
     },
     writes: facts.writes,
     unfit: facts.unfit,
+    electionDelayMs: facts.electionDelayMs,
     fatal: null,
   }
 }
@@ -161,5 +163,6 @@ export const idleStatus = (
   followers: [],
   writes: null,
   unfit: null,
+  electionDelayMs: 0,
   fatal: facts.fatal,
 })

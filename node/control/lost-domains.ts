@@ -5,7 +5,13 @@ import { type DomainMember, regionName, zoneName } from './failure-domains.ts'
  * The cluster's policy: how long to wait before failing over the pods of a lost zone or region. Null means wait until
  * it recovers.
  */
-export type LossWaits = { readonly zoneLossMs: number | null; readonly regionLossMs: number | null }
+type LossWaits = { readonly zoneLossMs: number | null; readonly regionLossMs: number | null }
+
+export type LossTiming = LossWaits & {
+  /** How much the stalls of overloaded nodes may have delayed this leader's election. */
+  readonly electionDelayMs: number
+  readonly nowMs: number
+}
 
 export type LostDomain = {
   /** For example `region eu` or `zone 1`. */
@@ -34,7 +40,7 @@ export class LostDomains {
   check(
     nodes: readonly Observation[],
     unreachable: ReadonlySet<string>,
-    { zoneLossMs, regionLossMs, nowMs }: LossWaits & { readonly nowMs: number },
+    { zoneLossMs, regionLossMs, electionDelayMs, nowMs }: LossTiming,
   ): void {
     const lost = new Map<string, LostDomain>()
     const add = (nameOf: (one: DomainMember) => string | null, waitMs: number | null): void => {
@@ -42,7 +48,7 @@ export class LostDomains {
         if (name !== null && own.length >= NODES_MIN && own.every(({ id }) => unreachable.has(id)))
           lost.set(name, {
             name,
-            sinceMs: this.#lost.get(name)?.sinceMs ?? nowMs - suspectedMsOf(own),
+            sinceMs: this.#lost.get(name)?.sinceMs ?? nowMs - suspectedMsOf(own, electionDelayMs),
             waitMs,
           })
     }
@@ -57,7 +63,7 @@ export class LostDomains {
   }
 }
 
-/** An upper bound for the duration of an election. */
+/** An upper bound for the duration of an election on healthy machines. */
 const ELECTION_MS_MAX = 3_000
 
 /**
@@ -65,9 +71,9 @@ const ELECTION_MS_MAX = 3_000
  * nodes. If that was long before its election, the whole network may have failed. These nodes are then likely to return
  * like the others, so they get the full wait.
  */
-const suspectedMsOf = (nodes: readonly Observation[]): number => {
+const suspectedMsOf = (nodes: readonly Observation[], electionDelayMs: number): number => {
   const ms = Math.min(...nodes.map(({ suspectedMs }) => suspectedMs ?? 0))
-  return ms > ELECTION_MS_MAX ? 0 : ms
+  return ms > ELECTION_MS_MAX + electionDelayMs ? 0 : ms
 }
 
 /** Explains why the domain's nodes are not declared dead yet. Null once the wait is over. */

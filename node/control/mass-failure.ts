@@ -4,10 +4,10 @@
  * zone or region is unreachable, the cluster's policy sets the delay. The timers are only in memory, so a new leader
  * restarts them from almost zero.
  */
-import { type LossWaits, LostDomains, waitReason } from './lost-domains.ts'
+import { type LossTiming, LostDomains, waitReason } from './lost-domains.ts'
 import { isRecentlyActive, type NodeObservation, type NodeStateChange } from './node-lifecycle.ts'
 
-export type MassFailureInput = LossWaits & {
+export type MassFailureInput = LossTiming & {
   /** The leader's id. */
   readonly self: string
   /** All nodes in the replicated state. */
@@ -15,7 +15,6 @@ export type MassFailureInput = LossWaits & {
   readonly changes: readonly NodeStateChange[]
   /** True if the leader is healthy: it has a quorum, and its event loop has not stalled recently. */
   readonly isSound: boolean
-  readonly nowMs: number
 }
 
 export type DelayedChanges = {

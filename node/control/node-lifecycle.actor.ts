@@ -235,6 +235,7 @@ export const nodeLifecycleActor = (deps: NodeLifecycleDeps): Behavior<NodeLifecy
       isSound: hasQuorum && status.unfit !== 'loop',
       zoneLossMs: zoneLossMsOf(consensus.state().cluster),
       regionLossMs: regionLossMsOf(consensus.state().cluster),
+      electionDelayMs: status.electionDelayMs,
       nowMs,
     })
     for (const [node, reason] of [...delayed, ...waiting])

@@ -143,6 +143,7 @@ const statusOf = (id: string, voters: readonly string[], { index }: State): Cons
     followers: [],
     writes: null,
     unfit: null,
+    electionDelayMs: 0,
     fatal: null,
   }
 }

@@ -23,6 +23,8 @@ export class RaftMonitor {
   #isLeading = false
   #knownLeader: { readonly leader: PeerId | null; readonly term: number } = { leader: null, term: 0 }
   #replicaAge: ReplicaAge
+  /** The stalls that the last leader announced. The core forgets them when it campaigns. */
+  #leaderStallTicks = 0
 
   constructor(deps: RaftDeps) {
     this.#deps = deps
@@ -42,6 +44,7 @@ export class RaftMonitor {
   reportLostLeadership(running: RunningCore | null): void {
     if (!this.#isLeading || running?.leaderTerm != null) return
     this.#isLeading = false
+    this.#leaderStallTicks = 0
     this.#deps.listener.leading(false)
   }
 
@@ -55,6 +58,7 @@ export class RaftMonitor {
   observe({ core }: RunningCore): Status {
     const status = core.status()
     this.noteLeader(status)
+    if (status.role === 'follower' && status.leader !== null) this.#leaderStallTicks = status.leaderStallTicks
     this.#replicaAge.heard(status.commitHeard, contactTicks(status, this.#isLeading))
     return status
   }
@@ -103,6 +107,7 @@ export class RaftMonitor {
         contactAgeMs: this.#replicaAge.ageMs(nowMs, appliedIndex),
         writes: this.fitness.times(nowMs),
         unfit: this.unfit(nowMs),
+        electionDelayMs: Math.max(this.stallTicks, this.#leaderStallTicks) * settings.tickMs,
       })
     })
   }

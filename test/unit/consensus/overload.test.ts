@@ -88,6 +88,28 @@ test('an overloaded cluster replaces a killed leader at once, and a frozen one i
   }
 })
 
+test("a new leader reports how much its predecessor's stalls may have delayed the election", async () => {
+  const world = await createCluster(['a', 'b', 'c'])
+  await world.pass(STARTING_MS)
+  const old = world.leader()
+  assert.is(old.consensus.status().electionDelayMs, 0)
+  for (let count = 0; count < 20; count++) await stall(world, [old], 350)
+  await world.pass(1_000)
+  const { electionDelayMs } = old.consensus.status()
+  assert.ok(world.leader() === old && electionDelayMs > 0, 'the leader has announced its stalls')
+  const others = [...world.nodes.values()].filter(node => node !== old)
+  const elected = () => others.map(node => node.consensus.status()).find(({ role }) => role === 'leader')
+  old.clock.pause()
+  await world.until('a new leader', () => elected() !== undefined, electionDelayMs + FAILOVER_MS)
+  assert.is(elected()?.electionDelayMs, electionDelayMs)
+})
+
+test('stalls while the daemons start do not delay failover', async () => {
+  const world = await createCluster(['a', 'b', 'c'], { startingMs: 10_000 })
+  for (let count = 0; count < 3; count++) await stall(world, [...world.nodes.values()], 1_600)
+  for (const { consensus } of world.nodes.values()) assert.is(consensus.status().electionDelayMs, 0)
+})
+
 test('failover is quick again once the overload is over', async () => {
   const world = await createOverloaded()
   await world.pass(STALL_WINDOW_MS)

@@ -79,6 +79,7 @@ const declarationsOf = ({ zones, outages, unsound }: Scenario, checkCount: numbe
       isSound: !unsound.includes(check),
       zoneLossMs: ZONE_MS,
       regionLossMs: ZONE_MS,
+      electionDelayMs: 0,
       nowMs: check * CHECK_MS,
     })
     assert.is(due.length + delayed.size, changes.length, 'each death is declared, or delayed with a reason')

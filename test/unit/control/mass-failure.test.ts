@@ -10,6 +10,7 @@ class Roster {
   readonly massFailureDelay = new MassFailureDelay()
   nowMs = 50_000
   isSound = true
+  electionDelayMs = 0
   zoneLossMs: number | null = 10_000
   regionLossMs: number | null = 5_000
   readonly nodes: NodeObservation[]
@@ -60,6 +61,7 @@ class Roster {
       isSound,
       zoneLossMs,
       regionLossMs,
+      electionDelayMs: this.electionDelayMs,
       nowMs,
     })
     this.reasons = [...new Set(delayed.values())].join('; ')
@@ -245,6 +247,22 @@ test("a new leader counts the region delay from when the region's last node beca
   const later = inRegions().fail(4, 5, 6, 7).set([4, 5, 6, 7], { suspectedMs: 60_000 })
   assert.is(later.check(), '')
   assert.is(later.wait(4_999).check(), '', 'the whole network may have failed')
+})
+
+test('an election that stalls have delayed does not restart the region delay', () => {
+  const electedAfter = (suspectedMs: number): Roster => {
+    const roster = inRegions().fail(4, 5, 6, 7).set([4, 5, 6, 7], { suspectedMs })
+    roster.electionDelayMs = 4_000
+    return roster
+  }
+  const roster = electedAfter(4_500)
+  assert.is(roster.check(), '')
+  assert.is(roster.wait(499).check(), '')
+  assert.is(roster.wait(1).check(), '4,5,6,7')
+  assert.is(electedAfter(7_000).check(), '4,5,6,7')
+  const later = electedAfter(7_001)
+  assert.is(later.check(), '')
+  assert.is(later.wait(4_999).check(), '', 'the stalls do not explain so long an election')
 })
 
 test('a lost zone in a live region gets the zone delay, and equal zone names in other regions are distinct', () => {

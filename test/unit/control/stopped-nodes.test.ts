@@ -75,6 +75,7 @@ test('a stopped node is not declared dead, and does not delay the death of anoth
     isSound: true,
     zoneLossMs: 10_000,
     regionLossMs: 5_000,
+    electionDelayMs: 0,
     nowMs: 0,
   }
   assert.is(new MassFailureDelay().check(input).due.length, 1)
