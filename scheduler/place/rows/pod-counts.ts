@@ -31,6 +31,7 @@ export class PodCounts {
    * pod.
    */
   change(before: Pod | null, after: Pod | null): void {
+    if (before !== null && after !== null && isCountedAlike(before, after)) return
     if (before !== null) this.#add(before, -1)
     if (after !== null) this.#add(after, 1)
   }
@@ -61,3 +62,10 @@ export class PodCounts {
     return !isReplaced && !isDrained(node) && !isMisplaced(workload, node)
   }
 }
+
+/** Most changes of a pod are status reports, which affect no count. A pod's node and slot never change. */
+const isCountedAlike = (a: Pod, b: Pod): boolean =>
+  isEnded(a.state) === isEnded(b.state) &&
+  a.desired === b.desired &&
+  a.movesTo === b.movesTo &&
+  a.generation === b.generation
