@@ -4,12 +4,14 @@ import { once } from 'node:events'
 import type { LogTimings, Order, Peer } from './voter.ts'
 
 const VOTERS = 3
+/** The garbage collector's settings of a daemon (`cli/bin.mjs`). They determine the length of its pauses. */
+const GC_FLAGS = ['--v8-pool-size=2', '--max-semi-space-size=8', '--heap-growing-percent=50']
 
 export const measureLog = async (name: string): Promise<LogTimings> => {
   const children = Array.from({ length: VOTERS }, (_, number) =>
     fork(new URL('voter.ts', import.meta.url), {
       env: { ...process.env, IS_FIRST: number === 0 ? 'yes' : 'no' },
-      execArgv: ['--no-warnings'],
+      execArgv: ['--no-warnings', ...GC_FLAGS],
     }),
   )
   try {
