@@ -35,7 +35,10 @@ export type PlannerMessage =
 const DEBOUNCE_MS = 5
 /** The pause after a plan, as a multiple of its duration. It limits planning to a quarter of the time. */
 const PAUSE_FACTOR = 3
-/** A plan that takes longer than this halves the next plan's size, because planning blocks the event loop. */
+/**
+ * Planning blocks the event loop. A plan that takes longer than this halves the next plan's size, and placement stops
+ * after this time once it has `PODS_MIN` pods.
+ */
 const TOOK_MS_MAX = 20
 const PODS_MIN = 250
 /** The minimum pause after an empty plan. Most changes in a busy cluster need no scheduling. */
@@ -48,6 +51,18 @@ const FAILED_MS = 100
 const SUBMIT_TIMEOUT_MS = 5_000
 /** Besides its pod changes, a plan may contain as many updates of pending replicas. */
 const CHANGES_MAX = 2 * PLAN_CHANGES_MAX
+
+/**
+ * Returns the `isOverdue` option for one plan. Its timer starts with placement, because placing fewer pods would only
+ * repeat the work before it more often.
+ */
+export const createPlacingTimer = (monotonicMs: () => number): ((placedCount: number) => boolean) => {
+  let startedMs: number | null = null
+  return placedCount => {
+    startedMs ??= monotonicMs()
+    return placedCount >= PODS_MIN && monotonicMs() - startedMs > TOOK_MS_MAX
+  }
+}
 
 export const plannerActor = ({ consensus, seed, offers }: PlannerDeps): Behavior<PlannerMessage> => {
   let unsubscribe: () => void = () => undefined
@@ -86,7 +101,8 @@ export const plannerActor = ({ consensus, seed, offers }: PlannerDeps): Behavior
     const now = { nowMs, seed: seed() }
     const offered = offers?.renew({ ...now, state, nodes: memory.nodes })
     const options = { ...now, leadsSinceMs, podId, nextTime, memory, changesMax: podsMax, offered }
-    const full = plan(state, options)
+    const isOverdue = createPlacingTimer(() => ctx.monotonicMs())
+    const full = plan(state, { ...options, isOverdue })
     const tookMs = ctx.monotonicMs() - startedMs
     if (tookMs > TOOK_MS_MAX) podsMax = Math.max(PODS_MIN, Math.floor(podsMax / 2))
     else if (tookMs < TOOK_MS_MAX / 2) podsMax = Math.min(PLAN_CHANGES_MAX, podsMax * 2)

@@ -56,6 +56,8 @@ const FINALISTS_SCANS = 3
 export type PlaceOptions = ContextOptions & {
   /** The most pods to place. Unlimited if absent. */
   readonly limit?: number
+  /** Whether to leave the remaining pods to the next plan, given how many are placed. Must not be true for 0. */
+  readonly isOverdue?: ((placedCount: number) => boolean) | undefined
 }
 
 /** The workload of each action must exist. */
@@ -78,7 +80,7 @@ const placeRoundRobin = (
   actions: readonly StartAction[],
   options: PlaceOptions,
 ): Placements => {
-  const { limit = Number.POSITIVE_INFINITY, seed } = options
+  const { limit = Number.POSITIVE_INFINITY, seed, isOverdue } = options
   const context = createContext(state, options)
   const { length: nodeCount } = context.columns.nodes
   if (actions.length > RECORDED_MAX && nodeCount > RECORDED_NODES_MAX) context.rankedRowsLeft = 0
@@ -90,7 +92,7 @@ const placeRoundRobin = (
   const canContinue = (): boolean => placed.length < limit && (context.rowsLeft > 0 || placed.length === 0)
   const hasGroup = (queue: Queue): boolean =>
     queue.group !== null || context.newRowsLeft > 0 || placed.length === 0
-  while (canContinue()) {
+  while (canContinue() && !isOverdue?.(placed.length)) {
     const round = topPriority(inOrder.filter(isOpen)).filter(hasGroup)
     if (round.length === 0) break
     for (const queue of round) {

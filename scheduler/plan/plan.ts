@@ -9,6 +9,7 @@
 import { newMoves } from '../balance/moves.ts'
 import type { Pod, PodId } from '../model/pod.ts'
 import { type Offered, waitsForOffers } from '../offers/place.ts'
+import type { PlaceOptions } from '../place/place.ts'
 import type { Placed } from '../place/placement.ts'
 import { preempt } from '../place/preemption.ts'
 import { planStopFirst } from '../place/stop-first.ts'
@@ -31,6 +32,8 @@ export type PlanOptions = StepOptions & {
   readonly podId: () => PodId
   /** The most pod changes in the plan. Defaults to `PLAN_CHANGES_MAX`. */
   readonly changesMax?: number
+  /** Ends placement early, so that the caller can limit the time of a plan. If absent, only work budgets limit it. */
+  readonly isOverdue?: PlaceOptions['isOverdue']
   /** The capacity held for offers. Absent if no framework has offers. */
   readonly offered?: Offered | undefined
 }
@@ -53,7 +56,7 @@ export const plan = (state: State, options: PlanOptions): Plan | null => {
 /** Plans the starts and stops of individual pods. */
 export const planPods = (
   current: State,
-  { nowMs, seed, podId, memory, changesMax = PLAN_CHANGES_MAX, offered }: PlanOptions,
+  { nowMs, seed, podId, memory, changesMax = PLAN_CHANGES_MAX, isOverdue, offered }: PlanOptions,
 ): Plan | null => {
   const { state, sleeps } = putToSleep(current, nowMs)
   const actions = groupByType(reconcile(state, nowMs, memory))
@@ -70,7 +73,7 @@ export const planPods = (
   const desired = withinLimits(state, startable(state, actions.starts, heldBy), offered)
   const { ready, stopFirst, blocked } = groupStarts(desired)
   const limit = changesMax - losses.length - stops.length
-  const found = placeByShares(state, ready, { seed, nowMs, limit, memory }, offered)
+  const found = placeByShares(state, ready, { seed, nowMs, limit, memory, isOverdue }, offered)
   const direct = { ...found, unplaced: found.unplaced.filter(({ action }) => !action.isMove) }
   const placed = direct.placed.map(one => startOf(one, podId(), nowMs))
   const first = [...sleeps, ...losses, ...stops]

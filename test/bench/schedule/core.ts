@@ -1,4 +1,5 @@
 /** Runs the scheduler on an in-memory state, without a Raft log, a network or real nodes. */
+import { createPlacingTimer } from '../../../node/control/planner.actor.ts'
 import {
   apply,
   type Capacity,
@@ -23,7 +24,7 @@ export type Machine = { readonly capacity: Capacity; readonly labels?: Labels }
 /** The timing of one scheduling run. */
 export type Placing = {
   readonly tookMs: number
-  /** The longest event loop stall: the maximum time to compute one plan or to apply one. */
+  /** The longest event loop stall: the maximum time to compute one plan, or to apply one and update the planner's cache. */
   readonly longestMs: number
   readonly podCount: number
 }
@@ -71,16 +72,22 @@ export class Core {
 
   /** Plans until nothing is left to do. `between` runs after each plan and is not measured. */
   place(between: () => void = () => undefined): Placing {
-    let tookMs = 0
-    let longestMs = 0
+    // Like the planner actor, this updates the cache when the state has changed, not as part of the next plan.
+    const calledMs = performance.now()
+    this.#memory.follow(this.state, this.#changes)
+    let tookMs = performance.now() - calledMs
+    let longestMs = tookMs
     const before = this.#podNumber
     for (;;) {
       const startedMs = performance.now()
       this.#memory.follow(this.state, this.#changes)
       const podId = (): PodId => `p${++this.#podNumber}` as PodId
-      const next = plan(this.state, { nowMs: this.nowMs, seed: this.#seed++, podId, memory: this.#memory })
+      const isOverdue = createPlacingTimer(() => performance.now())
+      const options = { nowMs: this.nowMs, seed: this.#seed++, podId, memory: this.#memory, isOverdue }
+      const next = plan(this.state, options)
       const plannedMs = performance.now()
       if (next !== null) this.do({ type: 'plan/Apply', atMs: this.nowMs, plan: next })
+      this.#memory.follow(this.state, this.#changes)
       const endedMs = performance.now()
       tookMs += endedMs - startedMs
       longestMs = Math.max(longestMs, plannedMs - startedMs, endedMs - plannedMs)

@@ -27,7 +27,7 @@ const facts: NodeRegistration = {
 }
 
 /** Runs the leader's planner for `ms` over a log whose entries are limited to `bytesMax`. */
-const planned = async (bytesMax: number, specs: readonly WorkloadSpec[], ms: number) => {
+const planned = async (bytesMax: number, specs: readonly WorkloadSpec[], ms: number, readingMs = 0) => {
   const log = fakeLog()
   log.commit({ type: 'cluster/Init', atMs: 0, cluster: generateCluster(0), node: facts })
   for (const spec of specs) log.commit({ type: 'workload/Apply', atMs: 0, spec, checkIndex: null })
@@ -43,7 +43,17 @@ const planned = async (bytesMax: number, specs: readonly WorkloadSpec[], ms: num
     },
   }
   const clock = virtualClock()
-  const system = createActorSystem({ clock, random: prng(1, 'planner').random, log: silentLog })
+  // On a slow machine, time passes between any two readings of the clock.
+  let blockedMs = 0
+  const monotonicMs = (): number => {
+    blockedMs += readingMs
+    return clock.monotonicMs() + blockedMs
+  }
+  const system = createActorSystem({
+    clock: { ...clock, monotonicMs },
+    random: prng(1, 'planner').random,
+    log: silentLog,
+  })
   system.spawn('planner', () => plannerActor({ consensus, seed: () => 1 }))
   for (let passedMs = 0; passedMs < ms; passedMs += 5) {
     await new Promise(resolve => setImmediate(resolve))
@@ -57,6 +67,12 @@ test('a plan that is too large for one log entry is split into several entries',
   const { state, sizes } = await planned(4_096, [workloadSpec({ count: 60 })], 2_000)
   assert.is(state.pods.size, 60)
   assert.ok(sizes.length > 5 && Math.max(...sizes) < 30, `parts of ${sizes.join(' ')}`)
+})
+
+test('even the first plan ends early if it is slow, and later plans place the other pods', async () => {
+  const specs = [workloadSpec({ count: 600 })]
+  assert.equal((await planned(2 ** 20, specs, 500)).sizes, [600])
+  assert.equal((await planned(2 ** 20, specs, 500, 21)).sizes, [250, 250, 100])
 })
 
 test('an unschedulable workload does not delay other workloads', async () => {
