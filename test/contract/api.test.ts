@@ -177,6 +177,19 @@ reads('the Docker API sees what another node has just written', async () => {
   )
 })
 
+reads('the Docker API waits for a slow leader, but only briefly without a quorum', async () => {
+  const { world, local, consensus } = await startApiCluster()
+  const timeouts: number[] = []
+  consensus.barrier = async ({ timeoutMs }) => {
+    timeouts.push(timeoutMs)
+    return world.log.state.index
+  }
+  await ask(local, '/containers/json')
+  consensus.pretend({ hasQuorum: false })
+  await ask(local, '/containers/json')
+  assert.equal(timeouts, [5_000, 500])
+})
+
 reads('no read returns a cluster secret', async () => {
   const { world, local } = await startApiCluster(['ash', 'birch', 'cedar'])
   world.apply(spec('web'))

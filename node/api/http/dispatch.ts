@@ -19,10 +19,10 @@ import type { Router } from './router.ts'
 
 const READ_TIMEOUT_MS = 5_000
 /**
- * The timeout of an implicit linearizable read, for clients that expect the latest state. After it, they get this
- * node's local state.
+ * How long an implicit linearizable read waits on a node without a quorum, before the client gets the local state. With
+ * a quorum it waits as long as any read, because clients must see their own writes even if a node is slow.
  */
-const LATEST_TIMEOUT_MS = 500
+const NO_QUORUM_TIMEOUT_MS = 500
 
 export type DispatchDeps = {
   readonly router: Router
@@ -82,7 +82,10 @@ export const createDispatch = (deps: DispatchDeps): Dispatch => {
     return route.handler(request, params)
   }
 
-  const renewState = (): Promise<unknown> => gateway.read('linear', LATEST_TIMEOUT_MS).catch(() => undefined)
+  const renewState = (): Promise<unknown> => {
+    const timeoutMs = gateway.status().hasQuorum ? READ_TIMEOUT_MS : NO_QUORUM_TIMEOUT_MS
+    return gateway.read('linear', timeoutMs).catch(() => undefined)
+  }
 
   /**
    * Runs the handler on the local state first. A stale state may cause a rejection or a 304, so in those cases the
