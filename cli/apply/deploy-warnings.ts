@@ -39,12 +39,15 @@ const findSiteProblems = async (
   { client, signal }: CommandContext,
 ): Promise<readonly string[]> => {
   const untilMs = performance.now() + LISTEN_WAIT_MS
+  let previous: readonly string[] = []
   try {
     for (;;) {
       const sites = await client.sites()
       const failing = sites.filter(({ owner, problem }) => owner === `workload/${name}` && problem !== null)
-      if (failing.length === 0 || performance.now() >= untilMs)
-        return failing.map(({ url, problem }) => `${url} does not respond: ${problem}`)
+      const problems = failing.map(({ url, problem }) => `${url} does not respond: ${problem}`)
+      // A probe that times out on a busy node finds no problem, so a second one must confirm that a problem is gone.
+      if (problems.length === 0 ? previous.length === 0 : performance.now() >= untilMs) return problems
+      previous = problems
       await pause(POLL_MS, undefined, { signal })
     }
   } catch {
