@@ -33,6 +33,14 @@ const docker = (...args: readonly string[]): Promise<string> => client.ok(ash, .
 const names = (...flags: readonly string[]): Promise<string> =>
   docker('ps', '--format', '{{.Names}}', ...flags)
 
+/** Waits until `LOOP` has installed its signal handlers. `runs` is how often the container has been started. */
+const awaitRuns = (name: string, runs: number): Promise<true> =>
+  until(
+    `run ${runs} of ${name}`,
+    SEEN_WITHIN_MS,
+    async () => (await docker('logs', name)).match(/begun/g)?.length === runs || null,
+  )
+
 test.before(async () => {
   engine = await startDockerEngine()
   cluster = await LocalCluster.startOn(engine, 2)
@@ -71,11 +79,14 @@ test('a container keeps its id, name and files from create to rm', async () => {
     `in use by container "${id}"`,
   )
   await docker('start', 'kept')
+  await awaitRuns('kept', 1)
   assert.match(await client.refused(birch, 'rm', 'kept'), `cannot remove a running container ${id}`)
   await client.ok(birch, 'stop', 'kept')
   assert.is(await docker('ps', '--all', '--quiet', '--no-trunc', '--filter', 'status=exited'), id)
   await client.ok(birch, 'start', id.slice(0, 12))
+  await awaitRuns('kept', 2)
   await docker('restart', 'kept')
+  await awaitRuns('kept', 3)
   assert.match(
     await docker('exec', 'kept', 'cat', '/runs'),
     /^.+\n.+\n.+$/,
@@ -97,16 +108,20 @@ test('stdin reaches the command, and start -a shows only the output of that run'
 
 test('kill, pause and wait work through any node', async () => {
   await docker('run', '--detach', '--name', 'loop', '--restart', 'always', TEST_IMAGE, 'sh', '-c', LOOP)
+  await awaitRuns('loop', 1)
   const codes = client.ok(birch, 'wait', 'loop')
+  let output = 'begun'
   for (const node of [ash, birch]) {
     await client.ok(node, 'pause', 'loop')
     assert.match(await client.refused(node, 'pause', 'loop'), 'is already paused')
     await client.ok(node, 'unpause', 'loop')
     await client.ok(node, 'kill', '--signal', 'HUP', 'loop')
+    // Pending signals of one kind are merged, so each must be handled before the next is sent.
+    output += '\nhup'
+    await until('the signal in the output', SEEN_WITHIN_MS, async () =>
+      (await docker('logs', 'loop')) === output ? true : null,
+    )
   }
-  await until('both signals in the output', SEEN_WITHIN_MS, async () =>
-    (await docker('logs', 'loop')) === 'begun\nhup\nhup' ? true : null,
-  )
   assert.match(await client.refused(birch, 'kill', '--signal', 'NOSUCH', 'loop'), 'Invalid signal: NOSUCH')
   await docker('kill', 'loop')
   assert.is(await codes, '137')
@@ -129,7 +144,9 @@ test('update changes limits in place, and they survive a restart', async () => {
   await until('the engine to have the new limit', SEEN_WITHIN_MS, () =>
     memoryInEngine() === memory ? true : null,
   )
+  await awaitRuns('bound', 1)
   await docker('restart', 'bound')
+  await awaitRuns('bound', 2)
   assert.is(memoryInEngine(), memory)
   assert.is(await docker('inspect', '--format', '{{.HostConfig.Memory}}', 'bound'), memory)
   assert.match(await client.refused(ash, 'update', '--memory', '64m', 'bound'), 'memoryswap')
@@ -149,6 +166,7 @@ test('a container stopped by its stop signal is not restarted, and stop with ano
   assert.is(await client.ok(birch, 'wait', 'bound'), '0')
   await client.ok(birch, 'update', '--restart', 'no', 'bound')
   await docker('start', 'bound')
+  await awaitRuns('bound', 3)
   assert.is(await client.stopBySignal(birch, 'bound', 'INT'), '')
   assert.is(await docker('inspect', '--format', '{{.State.ExitCode}}', 'bound'), '3')
   await docker('rm', 'bound')
@@ -213,8 +231,7 @@ test('a TTY has the size of the window, and can be detached and reattached', asy
   const terminal = Tmux.start(['sh', '-c', script], { ...client.environment, TERM: 'xterm' })
   try {
     await terminal.see(/#$/m)
-    terminal.enter('stty size')
-    await terminal.see(/^40 100$/m)
+    await terminal.seeSize(100, 40)
     terminal.press('C-p', 'C-q')
     await terminal.see(/left=0$/m)
     terminal.enter('echo back')

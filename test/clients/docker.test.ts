@@ -1,4 +1,6 @@
 /** Old and new versions of the docker CLI, against a cluster with workloads that `tutti run` started. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
@@ -8,7 +10,7 @@ import type { DemoNode } from '../../cli/demo/demo-node.ts'
 import { startDockerEngine, TEST_IMAGE } from '../harness/docker-engine.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
 import { needDockerClients } from '../harness/prerequisites/clients.ts'
-import { must } from '../harness/run-command.ts'
+import { must, until } from '../harness/run-command.ts'
 import { Tmux } from '../harness/tmux.ts'
 import { DockerClient } from './docker-client.ts'
 import { LoadBalancer } from './load-balancer.ts'
@@ -49,9 +51,9 @@ test.before(async () => {
   cedar = cluster.prepare()
   cedar.start({ runtime: 'docker', join: ash.peerAddress, token, api: `0.0.0.0:${TLS_PORT}` })
   await cedar.ready(AbortSignal.timeout(READY_WITHIN_MS))
-  await tutti('run', '--name', 'prod/api', '--detach', '--', 'sleep', '1000')
+  await tutti('run', '--name', 'prod/api', '--', 'sleep', '1000')
   const web = ['--name', 'web', '--count', '2', '--publish', '0', '--label', 'app=shop']
-  await tutti('run', ...web, '--detach', '--', 'sh', '-c', LOOP)
+  await tutti('run', ...web, '--', 'sh', '-c', LOOP)
   await tutti('run', '--name', 'box', TEST_IMAGE, '--', 'sh', '-c', 'echo started; exec sleep 1000')
 })
 
@@ -204,11 +206,9 @@ each('exec -it gets a TTY of the window’s size, through a node that does not r
   })
   try {
     await terminal.see(/#$/m)
-    terminal.enter('stty size')
-    await terminal.see(/^40 100$/m)
+    await terminal.seeSize(100, 40)
     terminal.resize(90, 30)
-    terminal.enter('sleep 0.3; stty size')
-    await terminal.see(/^30 90$/m)
+    await terminal.seeSize(90, 30)
     terminal.enter('exit 7')
     await terminal.see(/^code=7$/m)
   } finally {
@@ -241,7 +241,17 @@ each('cp copies files and folders to and from a container on another node', asyn
 })
 
 each('attach streams the new output of a container', async client => {
-  const { stdout } = await client.run(cedar, ['attach', '--no-stdin', 'web.1'], '', 4_000)
+  const [program = '', ...args] = client.argv(cedar, ['attach', '--no-stdin', 'web.1'])
+  const child = spawn(program, args, { env: client.environment, stdio: ['ignore', 'pipe', 'ignore'] })
+  const ended = once(child, 'close')
+  let stdout = ''
+  child.stdout.on('data', text => (stdout += text))
+  try {
+    await until('a line of output', READY_WITHIN_MS, () => stdout.includes('\n') || null)
+  } finally {
+    child.kill('SIGKILL')
+    await ended
+  }
   assert.match(stdout, /^(hello\n)+$/)
 })
 

@@ -1,6 +1,7 @@
 /**
  * Image commands of the docker CLI. Each node has its own engine or none, but clients see the cluster as one engine.
  */
+import { spawn } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -197,14 +198,18 @@ test('save bundles images from several nodes, and loading a truncated archive ch
 test('a build is cancelled when its client disconnects', async () => {
   const folder = contextWith(`FROM ${TEST_IMAGE}`, 'RUN sleep 1234')
   const running = (): string => engines[1]!.docker('ps', '--no-trunc', '--format', '{{.Command}}')
-  const build = docker.run(
-    cedar,
-    ['build', '--build-arg', 'constraint:node==birch', folder],
-    undefined,
-    8_000,
-  )
-  await until('the build to run', SOON_MS, async () => (running().includes('sleep 1234') ? true : null))
-  await build.catch(() => undefined)
+  const [program = '', ...args] = docker.argv(cedar, [
+    'build',
+    '--build-arg',
+    'constraint:node==birch',
+    folder,
+  ])
+  const build = spawn(program, args, { env: docker.environment, stdio: 'ignore' })
+  try {
+    await until('the build to run', SOON_MS, async () => (running().includes('sleep 1234') ? true : null))
+  } finally {
+    build.kill('SIGKILL')
+  }
   await until('the build container to stop', SOON_MS, async () =>
     running().includes('sleep 1234') ? null : true,
   )

@@ -165,11 +165,9 @@ each('exec --stdin --tty gets a TTY of the window’s size', async client => {
   })
   try {
     await terminal.see(/#$/m)
-    terminal.enter('stty size')
-    await terminal.see(/^40 100$/m)
+    await terminal.seeSize(100, 40)
     terminal.resize(90, 30)
-    terminal.enter('sleep 0.3; stty size')
-    await terminal.see(/^30 90$/m)
+    await terminal.seeSize(90, 30)
     terminal.enter('exit 7')
     await terminal.see(/^code=7$/m)
   } finally {

@@ -17,6 +17,7 @@ import { run, until } from '../harness/run-command.ts'
 const ADDRESS = '127.0.77.99:9090'
 const HOST = 'shop.test'
 const WITHIN_MS = 90_000
+const POLL_MS = 250
 
 type Series = { readonly metric: Readonly<Record<string, string>>; readonly value: readonly [number, string] }
 
@@ -65,15 +66,24 @@ const runQuery = async (query: string): Promise<readonly Series[]> => {
   return data?.result ?? []
 }
 
+/** Nodes are scraped at different times, so after an election the leader's series are missing or doubled for a while. */
+const awaitSeries = (query: string, isComplete: (found: readonly Series[]) => boolean): Promise<true> =>
+  until(
+    `the series of ${query}`,
+    WITHIN_MS,
+    async () => isComplete(await runQuery(query)) || null,
+    undefined,
+    POLL_MS,
+  )
+
 story('Prometheus discovers all nodes through one of them, and scrapes their metrics', async () => {
   const up = await until('three nodes to be up', WITHIN_MS, async () => {
     const found = await runQuery('up{job="tutti"} == 1').catch(() => [])
     return found.length === 3 ? found : null
   })
   assert.equal(up.map(({ metric }) => metric.node).sort(), ['ash', 'birch', 'cedar'])
-  const [healthy] = await runQuery('tutti_workload_healthy_pods{workload="sleeper"}')
-  assert.is(healthy?.value[1], '2')
-  assert.is((await runQuery('tutti_raft_is_leader == 1')).length, 1)
+  await awaitSeries('tutti_workload_healthy_pods{workload="sleeper"}', ([pods]) => pods?.value[1] === '2')
+  await awaitSeries('tutti_raft_is_leader == 1', leaders => leaders.length === 1)
 })
 
 story('every metric in the rules and the dashboard exists', async () => {
@@ -82,8 +92,7 @@ story('every metric in the rules and the dashboard exists', async () => {
   assert.ok(names.size > 15)
   // Host processes share the host's network and disks, so they have no such counters.
   const containerOnly = /^tutti_container_(received|sent|read|written)_bytes_total$/
-  for (const name of names)
-    if (!containerOnly.test(name)) assert.ok((await runQuery(name)).length > 0, `${name} has no samples`)
+  for (const name of names) if (!containerOnly.test(name)) await awaitSeries(name, found => found.length > 0)
 })
 
 story('promtool accepts the configuration, the rules and the metrics', async () => {

@@ -69,8 +69,11 @@ test('after one command, every node serves the site with a valid certificate', a
   await until('a certificate', 30_000, async () =>
     (await tutti('sites')).includes(`https://${HOST}/`) ? true : null,
   )
-  for (const { address } of cluster.nodes)
-    assert.match((await visit(address)).text, '<title>Shop 1</title><p>https')
+  for (const { name, address } of cluster.nodes) {
+    // The certificate reaches the other nodes later.
+    const { text } = await until(`${name} to serve the site`, 30_000, () => visit(address).catch(() => null))
+    assert.match(text, '<title>Shop 1</title><p>https')
+  }
   const doctor = await cluster.tutti(cluster.node(0), ['doctor', '-o', 'json'])
   const checks = JSON.parse(doctor.stdout).items as readonly Diagnosis[]
   assert.is(checks.find(({ check }) => check === 'sites')?.text, 'all are served')

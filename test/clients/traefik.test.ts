@@ -134,6 +134,8 @@ test('Traefik routes to the services of its file, also after the daemon restarts
   await apply(fileWith(PROXY))
   assert.equal(await awaitPage('hello'), { status: 200, body: 'hello\n', server: 'traefik' })
   ash.kill()
+  // Waits for the exit, which releases the ports.
+  await ash.stop()
   await startAsh()
   await apply(fileWith(PROXY, ['hello', 'later']))
   assert.equal(await awaitPage('later'), { status: 200, body: 'later\n', server: 'traefik' })
@@ -141,9 +143,12 @@ test('Traefik routes to the services of its file, also after the daemon restarts
 
 test("without Traefik, the node's own proxy serves the site", async () => {
   await apply(fileWith(''))
-  const { body, server } = await awaitPage('hello')
+  // Traefik responds until its container has stopped.
+  const { body } = await until('a page that is not from Traefik', READY_WITHIN_MS, async () => {
+    const page = await awaitPage('hello')
+    return page.server === 'traefik' ? null : page
+  })
   assert.is(body, 'hello\n')
-  assert.is.not(server, 'traefik')
 })
 
 test('without Traefik, the node enforces basic auth from labels and from a Compose secret', async () => {

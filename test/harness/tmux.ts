@@ -72,6 +72,13 @@ export class Tmux {
     )
   }
 
+  /** Waits until the shell on the screen has a TTY of this size. Clients send the size separately from the keystrokes. */
+  async seeSize(columns: number, lines: number): Promise<void> {
+    const size = `${lines} ${columns}`
+    this.enter(`until [ "$(stty size)" = '${size}' ]; do sleep 0.1; done; stty size`)
+    await this.see(new RegExp(`^${size}$`, 'm'))
+  }
+
   async end(): Promise<void> {
     await until(
       'the program to exit',

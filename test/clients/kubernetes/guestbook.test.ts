@@ -130,7 +130,12 @@ test('helm installs, upgrades, rolls back and uninstalls a chart whose pods do n
   assert.match(await runHelm('upgrade', 'store', chart, '--set=replicas=3'), 'REVISION: 2')
   for (const slot of [0, 2]) {
     const url = `http://store-${slot}.store:8080/name`
-    assert.is(await kubectl('exec', 'store-1', '--', 'wget', '-qO-', url), `store-${slot}`)
+    // The node of store-1 may learn later than Helm that a pod is ready.
+    const name = await until(`${url} to respond`, PAGE_WITHIN_MS, async () => {
+      const { code, stdout } = await onHost([program, 'exec', 'store-1', '--', 'wget', '-qO-', url])
+      return code === 0 ? stdout.trimEnd() : null
+    })
+    assert.is(name, `store-${slot}`)
   }
   await runHelm('rollback', 'store', '1')
   assert.is(await kubectl('get', 'statefulset', 'store', '--output=jsonpath={.spec.replicas}'), '2')

@@ -134,6 +134,12 @@ test('an informer misses nothing while the node that it is connected to restarts
       body: { ...deployment(name), spec: { ...deployment(name).spec!, replicas: 0 } },
     })
   for (const name of names.slice(0, 4)) await create(name)
+  // An informer that lists again reports no deletion of an object that it never saw.
+  await until(
+    'the informer to see the first objects',
+    WITHIN_MS,
+    () => names.slice(0, 4).every(name => seen.has(name)) || null,
+  )
   await restarted.stop()
   for (const name of names.slice(4, 8)) await create(name)
   await apps.deleteNamespacedDeployment({ namespace, name: names[0]! })

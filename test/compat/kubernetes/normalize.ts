@@ -29,6 +29,8 @@ const RULES: readonly (readonly [pattern: RegExp, replacement: string])[] = [
   [/(?<![\w.=-])(\d+m)?\d+s\b(?= |\)|$)/gm, 'AGE'],
   // An age in whole minutes, in the list of nodes.
   [/\b\d+m(?= +v1\.\d+\.\d+)/g, 'AGE'],
+  // The same, at the end of a row that has a READY column.
+  [/^(\S+ +\d+\/\d+ .* )\d+m$/gm, '$1AGE'],
   [/\bv1\.\d+\.\d+(\+tutti[\w.]*)?/g, 'RELEASE'],
   [/\b\d{1,3}(\.\d{1,3}){3}(:\d{4,5})?(\/\d+)?\b/g, 'ADDRESS'],
 ]

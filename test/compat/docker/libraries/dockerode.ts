@@ -312,10 +312,14 @@ export const useSwarm = async (docker: Dockerode, note: Note): Promise<void> => 
     const [first] = await tasks()
     return Object.keys(await docker.getTask(first!.ID).inspect()).sort()
   })
-  await note('service logs', async () => {
-    const lines = (await readText((await web.logs({ stdout: true, stderr: false })) as never)).match(/ready/g)
-    return lines?.length
-  })
+  await note('service logs', () =>
+    until('both tasks to print', RUNNING_WITHIN_MS, async () => {
+      const lines = (await readText((await web.logs({ stdout: true, stderr: false })) as never)).match(
+        /ready/g,
+      )
+      return lines !== null && lines.length >= 2 ? lines.length : null
+    }),
+  )
   await note('service update', async () => {
     const { Version, Spec } = await web.inspect()
     return web.update({ version: Version?.Index, ...Spec, Mode: { Replicated: { Replicas: 1 } } })

@@ -61,7 +61,8 @@ export const STREAMS: Group = {
     { name: 'logs-selector', line: 'kubectl logs -l app=talk -c side', expected: stdout('from side') },
     {
       name: 'logs-follow',
-      line: 'timeout 2 kubectl logs -f talk -c side',
+      // Exit code 124 means that kubectl still runs a second after the last line.
+      line: 'kubectl logs -f talk -c side > followed & until grep -qs side followed; do sleep 0.1; done; timeout 1 tail --pid=$! -s 0.1 -f /dev/null; code=$?; kill $!; cat followed; exit $code',
       expected: { ...stdout('from side'), code: 124 },
     },
     { name: 'logs-missing', line: 'kubectl logs nosuch' },
@@ -131,6 +132,7 @@ export const STREAMS: Group = {
     },
     {
       name: 'debug-shown',
+      until: `kubectl get pod talk -o jsonpath='{.status.ephemeralContainerStatuses[*].state.terminated.reason}' | grep -q ' '`,
       line: `kubectl get pod talk -o jsonpath='{.status.ephemeralContainerStatuses[*].state.terminated.reason}'`,
       expected: { stdout: 'Completed Completed' },
     },
