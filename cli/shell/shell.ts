@@ -19,6 +19,8 @@ const REFRESH_MS = 2000
 const BACKGROUND_TIMEOUT_MS = 1000
 /** The user waits for names after Tab, and gets none if the request times out. */
 const COMPLETION_TIMEOUT_MS = 5000
+/** The greeting is printed only once, so it waits longer for a busy node than the prompt does. */
+const GREETING_TIMEOUT_MS = 5000
 /** Commands that would take over the terminal, and are therefore unavailable in the shell. */
 const UNAVAILABLE: ReadonlySet<string> = new Set(['shell', 'start', 'completion'])
 
@@ -40,7 +42,7 @@ class Shell implements ShellState {
 
   async run(): Promise<number> {
     const { terminal } = this.session
-    await this.refresh()
+    await this.refresh(GREETING_TIMEOUT_MS)
     const history = terminal.isInputTTY ? await historyFile(this.session.settings.stateDirectory) : null
     if (terminal.isInputTTY) terminal.note(this.#greeting())
     const server = start({
@@ -75,12 +77,12 @@ class Shell implements ShellState {
   }
 
   /** Updates the prompt's status: which node responds, and whether it is the leader. */
-  async refresh(): Promise<void> {
-    this.#status = await fetchPromptStatus(this.#backgroundClient(), this.node)
+  async refresh(timeoutMs = BACKGROUND_TIMEOUT_MS): Promise<void> {
+    this.#status = await fetchPromptStatus(this.#backgroundClient(timeoutMs), this.node)
   }
 
   /** Returns a client for the shell's background requests: short timeout, local reads, and no printed notices. */
-  #backgroundClient(timeoutMs = BACKGROUND_TIMEOUT_MS): Client {
+  #backgroundClient(timeoutMs: number): Client {
     const signal = AbortSignal.timeout(timeoutMs)
     return this.session.client.with({ node: this.node, signal, consistency: 'local', onMeta: () => {} })
   }
