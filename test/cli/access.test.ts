@@ -64,6 +64,14 @@ const admin = async (node: DemoNode, ...args: string[]): Promise<string> => {
   return stdout.trim()
 }
 
+/** Waits until both nodes have applied every acknowledged write. */
+const catchUp = (): Promise<unknown> =>
+  Promise.all(
+    [ash, birch].map(node =>
+      node.client(AbortSignal.timeout(60_000)).with({ consistency: 'linear' }).nodes(),
+    ),
+  )
+
 /** Sends a request to ash over TLS, without verifying its certificate. */
 const requestAsh = (
   method: string,
@@ -215,9 +223,10 @@ story('S3: join, foreign, expired and revoked tokens get 401 on every node', asy
   ]
   assert.equal(await both(joining), ['401', '401'])
   assert.equal(await both(createToken(generateCluster(0).publicKey).text), ['401', '401'])
+  await catchUp()
   assert.equal(await both(good), ['200', '200'])
   await admin(birch, 'token', 'revoke', good.split('_')[1] as string)
-  await admin(ash, 'status', '--consistency', 'linear')
+  await catchUp()
   assert.equal(await both(good), ['401', '401'])
   const expiresBy = Date.now() + 5_000
   let last = await both(brief)
@@ -227,6 +236,7 @@ story('S3: join, foreign, expired and revoked tokens get 401 on every node', asy
 
 story('S13: foreign Host and Origin headers get 403 on reads, writes, streams and WebSockets', async () => {
   const token = await admin(ash, 'token', 'create', '--role', 'admin', '-q')
+  await catchUp()
   const host = `${birch.address}:${PLAIN_PORT}`
   const status = async (line: string, headers: readonly string[]): Promise<string> => {
     const all = [line, ...headers, `authorization: Bearer ${token}`, 'connection: close', '', '']

@@ -25,6 +25,11 @@ const clientOf = (node: DemoNode) => node.client(AbortSignal.timeout(20_000))
 const runningOn = async (node: DemoNode): Promise<readonly PodView[]> =>
   (await clientOf(node).pods()).filter(pod => pod.state === 'running' && pod.node === node.name)
 
+const killAll = async (nodes: readonly DemoNode[]): Promise<void> => {
+  for (const node of nodes) node.kill()
+  await until('the nodes to exit', 30_000, () => nodes.every(node => node.hasEnded()) || null)
+}
+
 const VALUE = 'correct horse battery staple'
 
 /** Checks that the node can decrypt the secret: `secret set` compares the new value with the stored one. */
@@ -99,7 +104,7 @@ test('a former member restores the cluster from a backup, and the others rejoin 
   assert.match(used.stderr, /already contains a node/)
   // This workload is not in the backup, so the restore must discard it.
   await cluster.tutti(ash, 'run --name later --count 0 --detach -- true'.split(' '))
-  for (const node of [ash, birch, cedar]) node.kill()
+  await killAll([ash, birch, cedar])
 
   const restored = new DemoNode('ash', ash.address, join(cluster.directory, 'restored'))
   mkdirSync(restored.directory, { recursive: true })
@@ -122,6 +127,12 @@ test('a former member restores the cluster from a backup, and the others rejoin 
     return raft.every(([one]) => one?.epoch === 1 && one.voters.length === 3) ? true : null
   })
   for (const node of [restored, birch, cedar]) {
+    // A node votes before it has applied its log.
+    await until(
+      `${node.name} to apply the restored state`,
+      60_000,
+      async () => (await clientOf(node).workloads()).length === 1 || null,
+    )
     assert.is((await clientOf(node).status()).clusterId, clusterId)
     assert.equal(
       (await clientOf(node).workloads()).map(one => one.name),
@@ -131,7 +142,7 @@ test('a former member restores the cluster from a backup, and the others rejoin 
   for (const node of [restored, birch]) await readsSecret(cluster, node)
   const token = await clientOf(birch).createToken({ kind: 'join', uses: 1 })
   assert.ok(token.token, 'the cluster key was restored, so tokens can be created')
-  for (const node of [restored, birch, cedar]) node.kill()
+  await killAll([restored, birch, cedar])
 })
 
 test('after a restore on a new machine, pods are rescheduled, secrets unlock and an old node rejoins', async context => {

@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert'
 import type { DemoNode } from '../../cli/demo/demo-node.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
 import { prng } from '../harness/prng.ts'
-import { type Finished, run } from '../harness/run-command.ts'
+import { type Finished, run, until } from '../harness/run-command.ts'
 
 const test = suite<{ cluster: LocalCluster; first: DemoNode }>('bad input')
 
@@ -72,8 +72,6 @@ test('an unsatisfiable constraint exits with 7 and the reason, and leaves the po
     'picky',
     '--constraint',
     'zone==moon',
-    '--timeout',
-    '5s',
     '--',
     'sleep',
     '60',
@@ -89,6 +87,12 @@ test('an unsatisfiable constraint exits with 7 and the reason, and leaves the po
 
 test('ps and explain name a command that does not exist', async ({ cluster, first }) => {
   await cluster.tutti(first, ['run', '--name', 'ghost', '--timeout', '6s', '--', '/no/such/program'])
+  const client = first.client(AbortSignal.timeout(120_000))
+  await until(
+    'the pod to fail',
+    60_000,
+    async () => (await client.pods()).some(pod => (pod.failures ?? 0) > 0) || null,
+  )
   const pods = await cluster.tutti(first, ['ps', '-o', 'json'])
   const reasons = (JSON.parse(pods.stdout) as { items: { name: string; reason: string | null }[] }).items.map(
     pod => pod.reason ?? '',
@@ -100,6 +104,8 @@ test('ps and explain name a command that does not exist', async ({ cluster, firs
   const explained = await cluster.tutti(first, ['explain', 'ghost.1'])
   assert.match(explained.stdout, /\/no\/such\/program/)
   assert.is((await cluster.tutti(first, ['rm', 'ghost'])).code, 0)
+  // Later tests compare the node's pod count before and after a command.
+  await until('the pod to be removed', 60_000, async () => (await client.nodes())[0]?.pods === 0 || null)
 })
 
 const joinWith = (cluster: LocalCluster, token: string, name: string): Promise<Finished> =>

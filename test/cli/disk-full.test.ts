@@ -14,16 +14,20 @@ import { attempt, must, until } from '../harness/run-command.ts'
 
 const test = suite<{ cluster: LocalCluster; disk: string }>('full disk')
 const DISK = '24m'
+const NAMES = ['ash', 'birch', 'cedar']
+const REQUEST_MS = 20_000
 
 test.before(async context => {
   needRoot()
-  // The first node founds the cluster, so it is the leader. Its data directory is a small tmpfs.
   context.cluster = LocalCluster.create()
-  const first = context.cluster.prepare()
-  mkdirSync(first.directory)
-  must('mount', ['-t', 'tmpfs', '-o', `size=${DISK},mode=700`, 'tmpfs', first.directory])
-  context.disk = first.directory
-  context.cluster.undo.push(() => attempt('umount', ['-l', first.directory]))
+  // Any node may become the leader, so each data directory is a small tmpfs.
+  for (const name of NAMES) {
+    const directory = join(context.cluster.directory, name)
+    mkdirSync(directory)
+    must('mount', ['-t', 'tmpfs', '-o', `size=${DISK},mode=700`, 'tmpfs', directory])
+    context.cluster.undo.push(() => attempt('umount', ['-l', directory]))
+  }
+  context.disk = context.cluster.prepare().directory
   await context.cluster.launch(3)
 })
 
@@ -49,7 +53,7 @@ const fill = (directory: string): (() => void) => {
   return () => rmSync(path)
 }
 
-const write = async (cluster: LocalCluster, node: DemoNode, name: string): Promise<boolean> =>
+const write = async (cluster: LocalCluster, node: DemoNode, name: string, timeout = '4s'): Promise<boolean> =>
   (
     await cluster.tutti(node, [
       'run',
@@ -59,14 +63,14 @@ const write = async (cluster: LocalCluster, node: DemoNode, name: string): Promi
       '0',
       '--detach',
       '--timeout',
-      '4s',
+      timeout,
       '--',
       'true',
     ])
   ).code === 0
 
 const leaderSeenBy = async (node: DemoNode): Promise<string | null> =>
-  (await node.client(AbortSignal.timeout(3_000)).status()).leader
+  (await node.client(AbortSignal.timeout(REQUEST_MS)).status()).leader
 
 const workloads = async (cluster: LocalCluster, node: DemoNode): Promise<readonly string[]> => {
   const done = await cluster.tutti(node, ['jobs', '-o', 'json', '--timeout', '3s'])
@@ -77,12 +81,14 @@ const workloads = async (cluster: LocalCluster, node: DemoNode): Promise<readonl
 
 test('the cluster accepts writes while a node has a full disk, and the node catches up once space is free', async ({
   cluster,
-  disk,
 }) => {
-  const [first, second] = [cluster.node(0), cluster.node(1)]
-  assert.is(await write(cluster, second, 'before'), true)
-  assert.is(await leaderSeenBy(first), first.name)
-  const freeSpace = fill(disk)
+  assert.is(await write(cluster, cluster.node(1), 'before', '30s'), true)
+  const first = await until('a leader that all nodes follow', 60_000, async () => {
+    const leaders = await Promise.all(cluster.nodes.map(leaderSeenBy))
+    return cluster.nodes.find(({ name }) => leaders.every(leader => leader === name)) ?? null
+  })
+  const second = cluster.nodes.find(node => node !== first) as DemoNode
+  const freeSpace = fill(first.directory)
   const acknowledged: string[] = ['before']
   // The first of these writes may still fit on the disk.
   await until('another node to lead', 60_000, async () => {
@@ -103,7 +109,7 @@ test('the cluster accepts writes while a node has a full disk, and the node catc
   await assertReportedByPeer(cluster, first, second)
   assert.equal(
     await nodesOfPods(cluster, second, 4),
-    ['birch', 'cedar'],
+    NAMES.filter(name => name !== first.name),
     'new pods avoid the node with the full disk',
   )
   freeSpace()
@@ -112,11 +118,11 @@ test('the cluster accepts writes while a node has a full disk, and the node catc
     return acknowledged.every(name => known.includes(name)) ? true : null
   })
   await until('the node to accept pods again', 20_000, async () =>
-    (await second.client(AbortSignal.timeout(3_000)).nodes()).every(node => node.diskProblem === null)
+    (await second.client(AbortSignal.timeout(REQUEST_MS)).nodes()).every(node => node.diskProblem === null)
       ? true
       : null,
   )
-  assert.equal(await nodesOfPods(cluster, second, 8), ['ash', 'birch', 'cedar'])
+  assert.equal(await nodesOfPods(cluster, second, 8), NAMES)
 })
 
 test('a node that restarts with a full disk keeps its pods', async ({ cluster, disk }) => {
@@ -127,7 +133,7 @@ test('a node that restarts with a full disk keeps its pods', async ({ cluster, d
   const spec = `name: kept\npod: { containers: [{ command: ${command} }] }\nplace: ${place}\n`
   const applied = await cluster.tutti(other, ['apply', '-f', '-'], spec)
   assert.is(applied.code, 0, applied.stderr)
-  const client = () => other.client(AbortSignal.timeout(3_000))
+  const client = () => other.client(AbortSignal.timeout(REQUEST_MS))
   const podOf = async () => (await client().pods()).find(pod => pod.workload === 'kept')
   const podsKeptMs = async () => (await client().nodes()).find(node => node.name === full.name)?.podsKeptMs
   const before = await podOf()
@@ -135,11 +141,15 @@ test('a node that restarts with a full disk keeps its pods', async ({ cluster, d
   const freeSpace = fill(disk)
   await until('raft to stop on the full node', 20_000, async () => {
     await write(cluster, other, `filler-${Date.now()}`)
-    const [raft] = await full.client(AbortSignal.timeout(3_000)).raft()
+    const [raft] = await full.client(AbortSignal.timeout(REQUEST_MS)).raft()
     return raft?.fatal == null ? null : true
   })
   await full.stop()
-  assert.ok((await podsKeptMs()) ?? 0, 'the stop is announced although the node cannot write its log')
+  await until(
+    'the stop to be announced although the node cannot write its log',
+    20_000,
+    async () => (await podsKeptMs()) || null,
+  )
   cluster.restart(full)
   await until('the other nodes to see the restart', 20_000, async () =>
     (await podsKeptMs()) === null ? true : null,
@@ -159,7 +169,7 @@ test('a node that starts with a read-only disk waits for it, and keeps its pods'
   disk,
 }) => {
   const [first, other] = [cluster.node(0), cluster.node(1)]
-  const client = () => other.client(AbortSignal.timeout(3_000))
+  const client = () => other.client(AbortSignal.timeout(REQUEST_MS))
   const podOf = async () => (await client().pods()).find(pod => pod.workload === 'kept')
   /** A lower bound of the time at which the node last announced its stop. */
   const announcedAtMs = async () => {
@@ -207,7 +217,7 @@ const nodesOfPods = async (
   const spec = `name: work\ncount: ${count}\npod: { containers: [{ command: [sleep, "600"] }] }\n`
   assert.is((await cluster.tutti(via, ['apply', '--detach', '-f', '-'], spec)).code, 0)
   const pods = await until(`${count} pods to run`, 20_000, async () => {
-    const all = await via.client(AbortSignal.timeout(3_000)).pods()
+    const all = await via.client(AbortSignal.timeout(REQUEST_MS)).pods()
     const running = all.filter(pod => pod.workload === 'work' && pod.state === 'running')
     return running.length === count ? running : null
   })

@@ -145,7 +145,15 @@ test('old voters rejoin without disrupting the leader, and vote again', async ({
     return raft.every(([one]) => one?.epoch === 1 && one.voters.length === 3) ? true : null
   })
   assert.is((await clientOf(cedar).status()).term, term, 'the leader was not disturbed')
-  for (const node of [ash, birch]) assert.equal(await namesOf(node), await namesOf(cedar))
+  for (const node of [ash, birch]) {
+    // A node votes before it has applied its log.
+    await until(
+      `${node.name} to list all six workloads`,
+      40_000,
+      async () => (await namesOf(node)).length === 6 || null,
+    )
+    assert.equal(await namesOf(node), await namesOf(cedar))
+  }
   const now = await processesOn(cedar)
   for (const process of before) assert.ok(now.includes(process), `${process} was restarted`)
   cedar.kill()

@@ -39,6 +39,13 @@ const damage = (node: DemoNode, workload: string): void => {
   throw new Error(`${workload} is in no file of the log`)
 }
 
+/** Waits until these nodes agree on a leader among themselves. The node that has just stopped may have led. */
+const findLeader = (nodes: readonly DemoNode[]): Promise<DemoNode> =>
+  until('a leader that these nodes follow', 60_000, async () => {
+    const statuses = await Promise.all(nodes.map(node => clientOf(node).status()))
+    return nodes.find(({ name }) => statuses.every(({ leader }) => leader === name)) ?? null
+  })
+
 const untilRejoined = (cluster: LocalCluster, node: DemoNode, id: string): Promise<true> =>
   until(`${node.name} to vote again under its old id`, 60_000, async () => {
     const [one] = await clientOf(node)
@@ -102,7 +109,7 @@ test('a node with a corrupt log does not start, and votes again after the sugges
 })
 
 test('a missing log is repaired through the member that --join names', async ({ cluster }) => {
-  const [ash, , cedar] = cluster.nodes as [DemoNode, DemoNode, DemoNode]
+  const [ash, birch, cedar] = cluster.nodes as [DemoNode, DemoNode, DemoNode]
   const { nodeId } = await clientOf(cedar).status()
   await until('all three to vote', 30_000, async () =>
     (await clientOf(ash).raft())[0]?.voters.length === 3 ? true : null,
@@ -114,9 +121,8 @@ test('a missing log is repaired through the member that --join names', async ({ 
   const alone = await repair(cluster, cedar)
   assert.is(alone.code, 6)
   assert.match(alone.stderr, /no leader of the cluster could be reached; nothing was changed/)
-  const { leader } = await clientOf(ash).status()
-  const node = cluster.nodes.find(one => one.name === leader) as DemoNode
   const token = await cluster.createToken(1)
+  const node = await findLeader([ash, birch])
   const done = await repair(cluster, cedar, '--join', node.peerAddress, '--token', token)
   assert.is(done.code, 0, done.stderr)
   assert.match(done.stderr, /found: the log is gone/)
@@ -126,7 +132,7 @@ test('a missing log is repaired through the member that --join names', async ({ 
 
 test('a voter that lost everything but its key cannot rejoin with an empty log, but can be repaired', async context => {
   const { cluster } = context
-  const [ash, , cedar] = cluster.nodes as [DemoNode, DemoNode, DemoNode]
+  const [ash, birch, cedar] = cluster.nodes as [DemoNode, DemoNode, DemoNode]
   const { nodeId } = await clientOf(cedar).status()
   await until('all three to vote', 30_000, async () =>
     (await clientOf(ash).raft())[0]?.voters.length === 3 ? true : null,
@@ -134,9 +140,8 @@ test('a voter that lost everything but its key cannot rejoin with an empty log, 
   await cedar.stop()
   for (const name of readdirSync(cedar.directory))
     if (name !== 'identity.key') rmSync(join(cedar.directory, name), { recursive: true, force: true })
-  const { leader } = await clientOf(ash).status()
-  const node = cluster.nodes.find(one => one.name === leader) as DemoNode
   const token = await cluster.createToken(3)
+  const node = await findLeader([ash, birch])
   cedar.start({ runtime: 'process', join: node.peerAddress, token })
   const refused = await cedar.ready(AbortSignal.timeout(30_000)).catch((thrown: unknown) => thrown)
   assert.match(String((refused as { why?: string }).why), /already a member, but its Raft log is missing/)

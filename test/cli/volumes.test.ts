@@ -79,6 +79,7 @@ story('a move whose target node is killed keeps the source files, and resumes la
   const before = filesOn(context, from ?? '')
   assert.is((await tutti(context, 'volume', 'move', '--detach', 'data', target!.name)).code, 0)
   target!.kill()
+  await until('the node to exit', WITHIN_MS, () => target!.hasEnded() || null)
   assert.equal(filesOn(context, from ?? ''), before)
   cluster.restart(target!)
   await until('the move to complete', WITHIN_MS, async () => {

@@ -151,7 +151,8 @@ test('a pod without a health check is running, and never called healthy', async 
 test('--timeout exits with 124 and reports the progress', async ({ api }) => {
   api.pods = [pod(1, { state: 'starting', health: 'starting' })]
   api.workloads = [workload('web', 3, { isConverged: false, healthy: 0 })]
-  const { code, err } = await tutti(api.socket, ['run', '--name', 'web', '--timeout', '400ms', 'nginx'])
+  // The timeout includes the write and the first poll.
+  const { code, err } = await tutti(api.socket, ['run', '--name', 'web', '--timeout', '5s', 'nginx'])
   assert.is(code, 124)
   assert.match(err, /web is not ready yet: 0 of 3 ready/)
 })

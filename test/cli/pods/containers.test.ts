@@ -15,10 +15,12 @@ import { Tmux } from '../../harness/tmux.ts'
 
 const WITHIN_MS = 60_000
 const PASSWORD = 'correct-horse-battery'
-/** Prints the uptime, a clock that all containers of a machine share. */
-const NOW = 'read -r now rest < /proc/uptime; echo "$now"'
+/** Prints when the shell was started, in ticks since boot. Unlike a clock, it is not affected by a delay of the shell. */
+const STARTED = 'read -r stat < /proc/self/stat; set -- $stat; shift 21; echo "$1"'
+/** Prints when a new subshell was started. A shell may run its last command without forking. */
+const NOW = `(${STARTED}); true`
 /** Fails once when another container creates /mnt/fail. An exec in this container would be killed with it. */
-const WORK = `${NOW}; while [ ! -e /mnt/fail ]; do sleep 0.1; done; rm /mnt/fail; exit 3`
+const WORK = `${STARTED}; while [ ! -e /mnt/fail ]; do sleep 0.1; done; rm /mnt/fail; exit 3`
 
 let cluster: LocalCluster
 let engine: DockerEngine
@@ -47,7 +49,7 @@ const fileOf = (name: string, node: string, image: string | null): string => {
       role: 'init',
       mounts: [shared],
     }),
-    container(`${NOW}; while :; do sleep 0.1; done`, { name: 'proxy', role: 'sidecar' }),
+    container(`${STARTED}; while :; do sleep 0.1; done`, { name: 'proxy', role: 'sidecar' }),
     container('echo "$PASSWORD" | wc -c; wc -c < /media/key; cat /mnt/page; exec sleep 1000', {
       name: 'web',
       envFrom: [{ name: 'PASSWORD', config: 'db', key: 'password' }],
@@ -77,6 +79,13 @@ const podWhen = (name: string, what: string, predicate: (pod: PodView) => boolea
     () => JSON.stringify(last),
   )
 }
+
+/** Waits until a container has printed at least `count` lines, and returns the last word of each. */
+const wordsOf = (name: string, container: string, count = 1): Promise<readonly string[]> =>
+  until(`the output of ${container} in ${name}`, WITHIN_MS, async () => {
+    const words = (await tutti('logs', `${name}.1`, '-c', container)).match(/\w+$/gm) ?? []
+    return words.length >= count ? words : null
+  })
 
 const containerOf = (pod: PodView, name: string) => pod.containers.find(each => each.name === name)
 
@@ -131,7 +140,7 @@ test('the container starts once the secret exists, and only the container sees i
   assert.is(code, 0, stderr)
   for (const name of ['commands', 'images']) {
     await podWhen(name, 'the pod to run', pod => pod.state === 'running')
-    const lines = (await tutti('logs', `${name}.1`, '-c', 'web')).match(/\w+$/gm)
+    const lines = await wordsOf(name, 'web', 3)
     assert.equal(lines, [String(PASSWORD.length + 1), String(PASSWORD.length), 'prepared'], name)
   }
   const shown = [await tutti('ps', '-o', 'json'), await tutti('events'), await tutti('explain', 'images.1')]
@@ -140,11 +149,14 @@ test('the container starts once the secret exists, and only the container sees i
 })
 
 both('init containers complete in order, then the sidecar starts, then the main containers', async name => {
-  const at = async (container: string): Promise<number[]> =>
-    (await tutti('logs', `${name}.1`, '-c', container)).match(/\d+\.\d+/g)?.map(Number) ?? []
+  const at = async (container: string): Promise<number[]> => (await wordsOf(name, container)).map(Number)
   const [first, second, proxy, worker] = await Promise.all(['first', 'second', 'proxy', 'worker'].map(at))
   const order = [...first!, ...second!, ...proxy!, ...worker!]
   assert.is(order.length, 5)
+  assert.ok(
+    order.every(ticks => ticks > 0),
+    order.join(),
+  )
   assert.equal(
     order,
     order.toSorted((a, b) => a - b),
@@ -238,6 +250,7 @@ test("logs of replaced pods stay readable from another node, even after the pods
   for (const name of ['commands', 'images'])
     await podWhen(name, 'the next pod runs', pod => pod.generation > 1 && pod.state === 'running')
   birch.kill()
+  await until('the node to exit', WITHIN_MS, () => birch.hasEnded() || null)
   birch.start({ runtime: 'docker', join: null, token: null })
   await birch.ready(AbortSignal.timeout(WITHIN_MS))
   for (const name of ['commands', 'images'])

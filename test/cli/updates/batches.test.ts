@@ -56,11 +56,12 @@ test('the exit code of a single pod becomes that of the command, also after a si
 
 test('a batch that exceeds its deadline stops its pods and retains their logs', async ({ cluster }) => {
   const script = 'echo begun; exec sleep 1000'
-  const { code, stderr } = await run(cluster, '--name slow --count 2 --deadline 3s', script)
+  // The deadline includes the time that the pods take to start.
+  const { code, stderr } = await run(cluster, '--name slow --count 2 --deadline 10s', script)
   assert.is(code, 8, stderr)
-  assert.match(stderr, /its deadline of 3 s has passed, with 0 of 2 succeeded/)
+  assert.match(stderr, /its deadline of 10 s has passed, with 0 of 2 succeeded/)
   assert.is((await on(cluster, 'logs', 'slow', '-q')).stdout, 'begun\nbegun\n')
-  assert.match((await on(cluster, 'workloads', 'slow')).stdout, /failed.*its deadline of 3 s/)
+  assert.match((await on(cluster, 'workloads', 'slow')).stdout, /failed.*its deadline of 10 s/)
 })
 
 test('conflicting flags are rejected', async ({ cluster }) => {

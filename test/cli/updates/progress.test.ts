@@ -35,10 +35,10 @@ const updating = (update: Partial<UpdateView> = {}, more: Partial<WorkloadView> 
 })
 
 /** Restarts the workload, and changes the node's responses after the first few polls. */
-const restart = async (api: FakeApi, change: () => void): Promise<CliResult> => {
+const restart = async (api: FakeApi, change: () => unknown): Promise<CliResult> => {
   const running = tutti(api.socket, ['restart', 'web'], { terminal: new FakeTerminal() })
   await until('progress', 10_000, () => (api.asked.length > 5 ? true : null))
-  change()
+  await change()
   return running
 }
 
@@ -51,13 +51,13 @@ test('after an automatic rollback, the command exits with 8 and prints the reaso
   const reason = 'web.1 has failed 3 times in a row: exited with code 1'
   const rollback = (state: 'rolling back' | 'rolled back') =>
     updating({ state, version: 6, undone: 5, reason }, { generation: 6, isConverged: true })
-  const { code, err } = await restart(api, () => {
+  const { code, err } = await restart(api, async () => {
     api.pods = [pod(1, { generation: 6 }), pod(2), pod(3)]
     api.workloads = [rollback('rolling back')]
     // All pods are ready again before the cluster reports the rollback as complete.
-    setTimeout(() => {
-      api.workloads = [rollback('rolled back')]
-    }, 1_500)
+    const before = api.asked.length
+    await until('seven more polls', 30_000, () => api.asked.length >= before + 14 || null)
+    api.workloads = [rollback('rolled back')]
   })
   assert.is(code, 8)
   assert.match(err, /web is rolling back to the previous version: web\.1 has failed 3 times/)
