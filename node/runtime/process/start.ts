@@ -25,7 +25,8 @@ import type { createSockets } from './sockets/sockets.ts'
 import { spawnSupervised } from './spawn.ts'
 
 const STARTED_POLL_INTERVAL_MS = 3
-const STARTED_DEADLINE_MS = 1_000
+/** Long enough for a busy machine. Until the supervisor has written its start marker, the run is listed as exited. */
+const STARTED_DEADLINE_MS = 10_000
 
 export type StartDeps = {
   readonly bootId: string

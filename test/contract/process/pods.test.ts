@@ -192,9 +192,29 @@ story('as root, a mount over a host directory is visible only to the command', a
   )
   assert.match(inside, /^65534\na\nnew\npart\n\/.*\/work\n$/)
   assert.equal(existsSync(join(over, 'of-the-host')) && !existsSync(join(over, 'new')), true)
+  const following = { follow: true, tail: null, signal: AbortSignal.timeout(30_000) }
+  for await (const { line } of runtime.logs(run.key, following)) if (line === 'read-only') break
   await runtime.stop(run.key, 5_000)
   const lines = await linesOf(runtime, run)
   assert.equal([lines.slice(0, 3), lines.at(-1)], [['a', 'new', 'part'], 'read-only'])
+})
+
+story('a start waits for a supervisor that is slow to begin', async ({ sandbox, host }) => {
+  const abilities = hostAbilities(process.env.PATH)
+  const slow = join(host, 'slow-unshare')
+  writeFileSync(slow, `#!/bin/sh\nsleep 1.5\nexec ${abilities.find('unshare')} "$@"\n`, { mode: 0o755 })
+  const runtime = createProcessRuntime({
+    owner,
+    directory: sandbox.directory,
+    environment: { PATH: process.env.PATH },
+    clock: systemClock(),
+    log: silentLog,
+    abilities: { ...abilities, find: name => (name === 'unshare' ? slow : abilities.find(name)) },
+  })
+  await runtime.start(await prepared(runtime, script('exec sleep 1000', {}, [volume('slow', 'data')])))
+  const [listed] = await runtime.list()
+  await runtime.close()
+  assert.is(listed?.state, 'running')
 })
 
 story('a subPath cannot escape its volume through a symlink', async ({ runtime, sandbox }) => {
