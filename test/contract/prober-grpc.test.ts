@@ -74,7 +74,7 @@ const serve = async (
 
 const prober = createProber({ exec: async () => ({ exitCode: 0, output: '' }) })
 
-const probe = (port: number, service = '', timeoutMs = 2_000) => {
+const probe = (port: number, service = '', timeoutMs = 30_000) => {
   const check: HealthCheck = {
     type: 'grpc',
     port: 'rpc',

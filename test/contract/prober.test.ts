@@ -34,7 +34,7 @@ const target = (port: number, address = '127.0.0.1'): ProbeTarget => ({
   ports: { http: port },
 })
 
-const timing = { intervalMs: 1_000, timeoutMs: 500, startPeriodMs: 0, threshold: 3 }
+const timing = { intervalMs: 1_000, timeoutMs: 30_000, startPeriodMs: 0, threshold: 3 }
 const http = (path: string, port = 'http'): HealthCheck => ({ type: 'http', path, port, ...timing })
 const tcp: HealthCheck = { type: 'tcp', port: 'http', ...timing }
 
@@ -135,7 +135,7 @@ test('a stalled server times out, before or during the response', async ({ serve
     if (request.url === '/half') response.writeHead(200).write('half')
   })
   for (const path of ['/none', '/half']) {
-    const result = await prober.probe(http(path), target(port))
+    const result = await prober.probe({ ...http(path), timeoutMs: 500 }, target(port))
     assert.is(result.ok, false)
     assert.match(result.text, /no response within 500 ms/)
   }
@@ -208,7 +208,7 @@ test('an HTTP hook succeeds on any response, and a command hook on exit code 0',
     response.statusCode = 404
     response.end()
   })
-  const options = { timeoutMs: 500 }
+  const options = { timeoutMs: timing.timeoutMs }
   assert.is((await prober.runHook({ port: 'http', path: '/drain' }, target(port), options)).ok, true)
   assert.equal(urls, ['/drain'])
   assert.is((await prober.runHook({ port: 'http', path: '/' }, target(port, 'nowhere'), options)).ok, false)

@@ -4,7 +4,17 @@
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, cpSync, fstatSync, mkdirSync, openSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import {
+  closeSync,
+  cpSync,
+  fstatSync,
+  mkdirSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import path from 'node:path'
 import { test } from 'uvu'
@@ -61,10 +71,11 @@ test('a restart under a duplicate name fails, and a plain restart keeps the orig
 test('a restarted node adopts its pods, so a batch runs only once', async () => {
   const [ash, birch] = [cluster.node(0), cluster.node(1)]
   const runs = path.join(cluster.directory, 'runs')
+  const release = path.join(cluster.directory, 'release')
   const spec = `name: once
 kind: batch
 count: 2
-pod: { containers: [{ command: [sh, -c, 'echo run >> ${runs}; sleep 4'] }] }
+pod: { containers: [{ command: [sh, -c, 'echo run >> ${runs}; until [ -e ${release} ]; do sleep 0.1; done'] }] }
 place: { maxPerNode: 2 }
 restart: { policy: never }
 `
@@ -76,6 +87,7 @@ restart: { policy: never }
   await pause(1_000)
   birch.start({ runtime: 'process', join: null, token: null })
   await started(birch)
+  writeFileSync(release, '')
   await until('both pods to succeed', 20_000, async () => ((await podsIn('succeeded')) === 2 ? true : null))
   assert.is(readFileSync(runs, 'utf8'), 'run\nrun\n')
 })

@@ -1,18 +1,39 @@
 /** Runtime contract for runtimes with real sockets: published ports and port forwarding. */
-import { connect, createServer } from 'node:net'
+import { connect, createServer, type ListenOptions, type Server } from 'node:net'
 import * as assert from 'uvu/assert'
 import type { PodPort } from '../../scheduler/index.ts'
 import { COMMANDS, failureFrom, prepared, type RuntimeSuite } from './runtime-suite.ts'
 import { drain, UNUSED } from './session-suite.ts'
 
-export const freePort = (): Promise<number> =>
+/** Below the ports of pods, and below those that the kernel assigns to clients and to listeners on port 0. */
+const FIRST_PORT = 13_000
+const LAST_PORT = 19_999
+let nextPort = FIRST_PORT
+
+const tryListen = (options: ListenOptions): Promise<Server | null> =>
   new Promise(resolve => {
     const server = createServer()
-    server.listen(0, '127.0.0.1', () => {
-      const { port } = server.address() as { port: number }
-      server.close(() => resolve(port))
-    })
+    server.once('error', () => resolve(null))
+    server.listen(options, () => resolve(server))
   })
+
+/**
+ * Returns a port that stays free until the caller binds it. An abstract socket reserves the number among all test
+ * processes of this network namespace, until this process exits.
+ */
+export const freePort = async (): Promise<number> => {
+  while (nextPort <= LAST_PORT) {
+    const port = nextPort++
+    const reservation = await tryListen({ path: `\0tutti-test-port-${port}` })
+    if (reservation === null) continue
+    reservation.unref()
+    const probe = await tryListen({ host: '0.0.0.0', port })
+    if (probe === null) continue
+    await new Promise(resolve => probe.close(resolve))
+    return port
+  }
+  throw new Error(`no port from ${FIRST_PORT} to ${LAST_PORT} is free`)
+}
 
 export const responds = (host: string, port: number): Promise<boolean> =>
   new Promise(resolve => {

@@ -14,7 +14,7 @@ import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../harness/doc
 import { makeProcessSandbox } from '../harness/process-sandbox.ts'
 import { debugStories } from './runtime/debug.ts'
 import { imageConfigStories } from './runtime/image-config.ts'
-import { logStories } from './runtime/logs.ts'
+import { followStories, logStories, longLineStories } from './runtime/logs.ts'
 import { retainedFileStories, retainedStories } from './runtime/retained.ts'
 import { addMountTests } from './runtime-mounts.ts'
 import { addPodTests } from './runtime-pods.ts'
@@ -58,6 +58,7 @@ const simulateCommands: BehaviorOf = ({ spec: { command, image } }) => {
     exec: argv => {
       if (isCommand(argv, COMMANDS.echoOut)) return { exitCode: 5, output: 'out\n', tookMs: 1 }
       if (isCommand(argv, COMMANDS.leaveBehind)) return { exitCode: 0, output: 'checked\n', tookMs: 1 }
+      if (isCommand(argv, COMMANDS.proceed)) return { exitCode: 0, output: '', tookMs: 1 }
       if (isCommand(argv, COMMANDS.flood)) return { exitCode: 0, output: 'x'.repeat(100_000), tookMs: 1 }
       return { exitCode: 0, output: '', tookMs: 1_000_000 }
     },
@@ -125,6 +126,7 @@ const docker = runtimeContract('docker with host commands', async () => {
 for (const story of [fake, processes, docker]) {
   addSessionTests(story)
   retainedStories(story)
+  followStories(story)
 }
 for (const story of [processes, docker]) {
   addRealSessionTests(story)
@@ -136,6 +138,7 @@ addPortTests(processes)
 addPortTests(docker)
 addPodTests(docker, getEngine)
 debugStories(docker)
+longLineStories(docker)
 addMountTests(docker, getEngine)
 imageConfigStories(docker, getEngine)
 
@@ -300,27 +303,6 @@ docker('the containers of a pod share the first one’s network', async ({ runti
     `9090/tcp -> 127.0.0.1:${host}`,
     'the port is published on no other address',
   )
-})
-
-docker('long log lines are returned whole, and the tail counts lines', async ({ runtime, make, events }) => {
-  const long = 'head -c 50000 /dev/zero | tr "\\0"'
-  const script = `echo one; ${long} x; echo; sleep 0.2; ${long} y >&2; echo >&2; sleep 0.2; echo; echo two`
-  const run = await prepared(runtime, make(['sh', '-c', script]))
-  await runtime.start(run)
-  await until('the exit', () =>
-    events.find(event => event.type === 'exited' && event.key.pod === run.key.pod),
-  )
-  const signal = new AbortController().signal
-  const expected = ['one', 'x'.repeat(50_000), 'y'.repeat(50_000), '', 'two']
-  for (const tail of [null, 5, 4, 3, 1, 0]) {
-    const lines: string[] = []
-    for await (const { line } of runtime.logs(run.key, { follow: false, tail, signal })) lines.push(line)
-    assert.equal(
-      lines.map(line => `${line[0]} ${line.length}`),
-      expected.slice(5 - (tail ?? 5)).map(line => `${line[0]} ${line.length}`),
-      `the last ${tail} lines`,
-    )
-  }
 })
 
 docker('a log gap is reported only when the engine’s rotation has dropped lines', async world => {

@@ -265,7 +265,7 @@ export const addRealSessionTests = (contract: RuntimeSuite): void => {
 
   contract('a signal reaches the command, and a pause freezes all its child processes', async context => {
     const { runtime, make, events } = context
-    const script = `trap 'echo hup' HUP; (while :; do echo tick; sleep 0.05; done) & while :; do sleep 0.05; done`
+    const script = `trap 'echo hup' HUP; (n=0; while :; do n=$((n + 1)); echo tick $n; sleep 0.05; done) & while :; do sleep 0.05; done`
     const run = await prepared(runtime, make(['sh', '-c', script]))
     await runtime.start(run)
     const { signal } = new AbortController()
@@ -297,6 +297,8 @@ export const addRealSessionTests = (contract: RuntimeSuite): void => {
       'the container is already paused',
     )
     await new Promise(done => setTimeout(done, 200))
+    const [last] = await Array.fromAsync(runtime.logs(run.key, { follow: false, tail: 1, signal }))
+    await until('the output from before the pause', () => text.includes(`${last?.line}\n`))
     const before = text
     await new Promise(done => setTimeout(done, 300))
     assert.is(text, before, 'a paused container produces no output')

@@ -16,6 +16,7 @@ import { ThrottledWarnings } from '../../../node/diagnostics/throttled-warnings.
 import { DIALECTS } from '../../../node/dialects/dialects.ts'
 import { closeAll, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { ask } from '../../harness/api/client.ts'
+import { until } from '../../harness/run-command.ts'
 
 const test = suite('api connections')
 test.after.each(closeAll)
@@ -34,6 +35,11 @@ const createShortTimeoutServer = (): Server =>
 
 test('the server timeout applies to request headers, not to the body', async () => {
   const server = createShortTimeoutServer()
+  // The short timeout applies only once the server has read what both clients sent.
+  const { headersTimeout } = server
+  server.headersTimeout = 0
+  const accepted: Socket[] = []
+  server.on('connection', socket => accepted.push(socket))
   server.on('request', async (request, response) => {
     let bytes = 0
     for await (const chunk of request) bytes += (chunk as Buffer).byteLength
@@ -46,6 +52,9 @@ test('the server timeout applies to request headers, not to the body', async () 
     slowBody.write('POST / HTTP/1.1\r\nhost: x\r\nconnection: close\r\ncontent-length: 2\r\n\r\na')
     const slowHeaders = await open(port, '127.0.0.1')
     slowHeaders.write('POST / HTTP/1.1\r\nhost: x\r\n')
+    const isRead = () => accepted.filter(({ bytesRead }) => bytesRead > 0).length === 2 || null
+    await until('the server to read from both clients', 30_000, isRead)
+    server.headersTimeout = headersTimeout
     let refusal = ''
     for await (const chunk of slowHeaders) refusal += String(chunk)
     assert.match(refusal, /^HTTP\/1\.1 408 /)
@@ -114,6 +123,8 @@ test('the Keep-Alive header of a response sets the idle timeout of its connectio
   })
   const { local } = await startApiCluster(['ash'], {}, [...DIALECTS, dialect])
   const socket = connect((local as { readonly socketPath: string }).socketPath)
+  // The server starts its timer before the client reads the response.
+  const askedMs = performance.now()
   socket.write('GET /brief HTTP/1.1\r\nhost: localhost\r\n\r\n')
   let repliedMs = 0
   let reply = ''
@@ -123,7 +134,10 @@ test('the Keep-Alive header of a response sets the idle timeout of its connectio
   }
   assert.match(reply, /^HTTP\/1\.1 200 /)
   const idleMs = performance.now() - repliedMs
-  assert.ok(idleMs > 900 && idleMs < SERVER_LIMITS.keepAliveTimeout!, `closed after ${idleMs} ms`)
+  assert.ok(
+    performance.now() - askedMs > 900 && idleMs < SERVER_LIMITS.keepAliveTimeout!,
+    `closed after ${idleMs} ms`,
+  )
 })
 
 test('the limit applies per IPv4 address and per IPv6 /64', () => {

@@ -1,11 +1,11 @@
 /** An image registry with basic authentication on a loopback address. It exits with this process. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { mkdirSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { join } from 'node:path'
 import { REGISTRY } from '../../harness/prerequisites/catalog.ts'
 import { need } from '../../harness/prerequisites/prerequisite.ts'
 import { until } from '../../harness/run-command.ts'
+import { freePort } from '../runtime-ports.ts'
 
 export const REGISTRY_USER = { name: 'ann', password: 'sesame' } as const
 /** The bcrypt hash of the password. The registry accepts no other algorithm. */
@@ -48,13 +48,4 @@ const kill = (child: ChildProcess): Promise<void> =>
     if (child.exitCode !== null || child.signalCode !== null) return done()
     child.once('exit', () => done())
     child.kill('SIGKILL')
-  })
-
-const freePort = (): Promise<number> =>
-  new Promise(done => {
-    const server = createServer()
-    server.listen(0, '127.0.0.1', () => {
-      const { port } = server.address() as { port: number }
-      server.close(() => done(port))
-    })
   })

@@ -1,7 +1,6 @@
 /** Rootless Docker and Podman: a web workload starts, passes its health checks, stops and is removed. */
 
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -19,22 +18,13 @@ import {
 } from '../../harness/engine/rootless-engine.ts'
 import { must } from '../../harness/run-command.ts'
 import { outputIn, siblingRun, withSandbox } from '../runtime-pods.ts'
-import { eventually, responds } from '../runtime-ports.ts'
+import { eventually, freePort, responds } from '../runtime-ports.ts'
 import { failureFrom, makeRun, prepared, until } from '../runtime-suite.ts'
 
 const OWNER = { cluster: 'c', node: 'n' }
 const WEB = ['httpd', '-f', '-p', '8080', '-h', '/etc']
 const PORT = { name: 'http', owner: 'main', container: 8_080, protocol: 'tcp' } as const
 const CHECK = { port: 'http', intervalMs: 100, timeoutMs: 1_000, startPeriodMs: 0, threshold: 3 }
-
-const freePort = (): Promise<number> =>
-  new Promise(resolve => {
-    const server = createServer()
-    server.listen(0, '127.0.0.1', () => {
-      const { port } = server.address() as { port: number }
-      server.close(() => resolve(port))
-    })
-  })
 
 const rootless = (kind: RootlessKind) => {
   const story = suite<{ engine: RootlessEngine; runtime: Runtime; events: RuntimeEvent[] }>(
@@ -146,10 +136,10 @@ podman('the health check and exposed ports are read from the image', async ({ en
 podman(
   'the containers of a pod share a network, restart, and can be removed concurrently',
   async ({ engine, runtime }) => {
-    const host = await freePort()
+    const [lower, host] = [await freePort(), await freePort()]
     const port: PodPort = { ...PORT, owner: 'side', host }
     // Podman lists adjacent ports as one range.
-    const before: PodPort = { ...PORT, name: 'other', container: port.container - 1, host: host - 1 }
+    const before: PodPort = { ...PORT, name: 'other', container: port.container - 1, host: lower }
     const pod = { firstContainer: 'main', ports: [before, port] }
     const main = { ...makeRun(OWNER, engine.image, ['sleep', '1000']), pod }
     const key = { ...main.key, container: 'side' }

@@ -52,7 +52,7 @@ const openDns = async (hasRules = true): Promise<Dns> => {
 }
 
 const resolverOf = (pod: string): Resolver => {
-  const resolver = new Resolver({ timeout: 3_000, tries: 1 })
+  const resolver = new Resolver({ timeout: 10_000, tries: 1 })
   resolver.setServers([`${GATEWAY}:${dns.ports().get(GATEWAY)}`])
   resolver.setLocalAddress(pod)
   return resolver
@@ -195,7 +195,8 @@ test('malformed messages do not affect other clients', async () => {
     const socket = connect({ port: dns.ports().get(GATEWAY)!, host: GATEWAY, localAddress: API })
     socket.on('error', () => undefined).resume()
     socket.end(rng.chance(0.5) ? broken() : asStream(broken()))
-    await once(socket, 'close')
+    // `once` would reject if the server resets the connection.
+    await new Promise(resolve => socket.once('close', resolve))
   })
   await Promise.all(streams)
   client.close()

@@ -105,9 +105,12 @@ const serve = async (services: readonly ServiceView[]): Promise<void> => {
   await update(0, { services })
   await update(1, { services })
 }
-/** The distinct replies to 12 connections. Each has the pod's name and the source address that it saw. */
+/** The kernel picks a pod at random. This many connections miss one of two pods once in 500 million runs. */
+const CONNECTION_COUNT = 30
+
+/** The distinct replies to many connections. Each has the pod's name and the source address that it saw. */
 const collectReplies = (namespace: string, address: string, port: number): readonly (string | null)[] =>
-  [...new Set(Array.from({ length: 12 }, () => hosts.ask(namespace, { address, port })))].sort()
+  [...new Set(Array.from({ length: CONNECTION_COUNT }, () => hosts.ask(namespace, { address, port })))].sort()
 
 test('a virtual IP balances over all pods, from pods and nodes, including hairpin traffic', async () => {
   await serve([web()])

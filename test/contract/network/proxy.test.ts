@@ -190,8 +190,10 @@ test('the PROXY protocol header precedes the data if the service enables it', as
 test('200 connections to a workload scaled to zero wait for its pod, and wake it exactly once', async () => {
   const nodePort = await freePort()
   const uses: string[] = []
-  const web = world.proxy({ use: name => uses.push(name) })
-  const service = { nodePort, sleeper: 'web', sleepAfterMs: 60_000 }
+  // Time stands still, because the proxy repeats a wake-up request after two seconds.
+  const clock = { ...systemClock(), monotonicMs: () => 0 }
+  const web = world.proxy({ clock, use: name => uses.push(name) })
+  const service = { nodePort, sleeper: 'web', sleepAfterMs: 600_000 }
   web.update(viewOf([{ ...service, endpoints: [] }]))
   await waitForListener(web, nodePort)
   const replies = Promise.all(Array.from({ length: 200 }, () => ask(nodePort)))

@@ -52,7 +52,8 @@ story.after(async ({ cluster }) => cluster?.stop())
 const runsIn = (notes: string): readonly Run[] => {
   const runs: Run[] = []
   if (!existsSync(notes)) return runs
-  for (const line of readFileSync(notes, 'utf8').trim().split('\n')) {
+  // The file is empty until the first note, and only complete lines count.
+  for (const line of readFileSync(notes, 'utf8').split('\n').slice(0, -1)) {
     const [node = '', seconds] = line.split(' ')
     const atMs = Number(seconds) * 1_000
     const last = runs.at(-1)

@@ -145,9 +145,15 @@ story('a follower misses no line during rotation', async ({ folder }) => {
     let isRunning = true
     const seen: string[] = []
     const { signal } = new AbortController()
-    const options = { follow: true, tail: 0, signal, clock: systemClock(), isRunning: () => isRunning }
+    const following = Promise.withResolvers<void>()
+    // The reader first asks once it has found the end of the file.
+    const askIsRunning = (): boolean => {
+      following.resolve()
+      return isRunning
+    }
+    const options = { follow: true, tail: 0, signal, clock: systemClock(), isRunning: askIsRunning }
     const writing = (async () => {
-      await new Promise(resolve => setTimeout(resolve, 50))
+      await following.promise
       for (let n = 0; n < 50; n += 10) {
         write(
           folder,

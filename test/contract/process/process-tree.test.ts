@@ -120,16 +120,23 @@ story('a descendant that ignores SIGTERM is killed, in any session', async conte
   assert.equal(runningWith(context.program), [])
 })
 
+const releaseFile = ({ sandbox }: Context): string => join(sandbox.directory, 'release')
+const waitForRelease = (context: Context): string =>
+  `until [ -e ${releaseFile(context)} ]; do sleep 0.05; done`
+const release = (context: Context): void => writeFileSync(releaseFile(context), '')
+
 story('a descendant in another session is stopped when the command exits', async context => {
   const runtime = open(context)
-  await start(context, runtime, 'setsid PROGRAM & sleep 0.5')
+  await start(context, runtime, `setsid PROGRAM & ${waitForRelease(context)}`)
+  release(context)
   await until('the descendant to exit', () => runningWith(context.program).length === 0)
 })
 
 story('orphans left while the daemon was down are stopped when it restarts', async context => {
   const first = open(context)
-  const { run } = await start(context, first, '(setsid PROGRAM &); sleep 0.5')
+  const { run } = await start(context, first, `(setsid PROGRAM &); ${waitForRelease(context)}`)
   await first.close()
+  release(context)
   const exitFile = join(context.sandbox.directory, 'pods', run.key.pod, run.key.container, 'exit')
   await until('the command to exit', () => readOrEmpty(exitFile) !== '')
   assert.ok(runningWith(context.program).length > 0, 'the orphan still runs')

@@ -83,12 +83,12 @@ const adopt = (context: Context) => {
   return { runtime, events }
 }
 
-const COUNT = ['sh', '-c', "trap 'exit 7' USR1; n=0; while :; do n=$((n+1)); echo $n; sleep 0.05; done"]
+const PRINT_PID = ['sh', '-c', "trap 'exit 7' USR1; while :; do echo $$; sleep 0.05; done"]
 
 story(
   'a process survives kill -9 of the daemon, and the next daemon adopts it and gets its exit code',
   async context => {
-    const { runtimeId } = await startElsewhere(context, COUNT)
+    const { runtimeId } = await startElsewhere(context, PRINT_PID)
     context.daemon?.kill('SIGKILL')
     await waitForExit(context.daemon)
     const { runtime, events } = adopt(context)
@@ -97,7 +97,12 @@ story(
     assert.is(found?.runtimeId, runtimeId)
     const output = await runtime.exec(found!.key, ['sh', '-c', 'echo $TUTTI_NODE'], { timeoutMs: 5_000 })
     assert.is(output.output.trim(), 'ash')
-    process.kill(oldest(commandsOf(runtimeId)), 'SIGUSR1')
+    // The command has set its trap before it prints its pid.
+    const { signal } = new AbortController()
+    for await (const { line } of runtime.logs(found!.key, { follow: true, tail: null, signal })) {
+      process.kill(Number(line), 'SIGUSR1')
+      break
+    }
     const exit = await until('the exit', () => events.find(event => event.type === 'exited'))
     assert.is(exit.type === 'exited' ? exit.exitCode : null, 7)
   },
@@ -149,7 +154,7 @@ story('the exit code is known even if the process exited while the daemon was do
 })
 
 story('Ctrl-C in the daemon’s terminal does not reach the process', async context => {
-  const { pid, runtimeId } = await startElsewhere(context, COUNT)
+  const { pid, runtimeId } = await startElsewhere(context, PRINT_PID)
   process.kill(-pid, 'SIGINT')
   await waitForExit(context.daemon)
   const { runtime } = adopt(context)
@@ -159,7 +164,7 @@ story('Ctrl-C in the daemon’s terminal does not reach the process', async cont
 })
 
 story('when the supervisor is killed, its command is stopped and the exit is reported', async context => {
-  const { runtimeId } = await startElsewhere(context, COUNT)
+  const { runtimeId } = await startElsewhere(context, PRINT_PID)
   context.daemon?.kill('SIGKILL')
   await waitForExit(context.daemon)
   const { runtime, events } = adopt(context)
@@ -173,7 +178,7 @@ story('when the supervisor is killed, its command is stopped and the exit is rep
 })
 
 story('a corrupt record or a stray file is ignored in the listing', async context => {
-  const { key, runtimeId } = await startElsewhere(context, COUNT)
+  const { key, runtimeId } = await startElsewhere(context, PRINT_PID)
   const folder = join(context.directory, 'pods', key.pod, key.container)
   const { runtime } = adopt(context)
   assert.is((await runtime.list()).length, 1)
@@ -192,9 +197,6 @@ const commandsOf = (runtimeId: string): number[] => {
     .map(Number)
     .filter(pid => pid !== leader && groupIn(pid) === leader)
 }
-
-/** The pid of the command itself. Its children start later, and may exit before a signal reaches them. */
-const oldest = (pids: readonly number[]): number => Math.min(...pids)
 
 const groupIn = (pid: number): number | null => {
   try {

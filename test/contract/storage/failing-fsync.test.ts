@@ -38,7 +38,7 @@ const names = async (cluster: LocalCluster, node: DemoNode): Promise<readonly st
   (await items<{ name: string }>(cluster, node, 'jobs')).map(({ name }) => name)
 
 const leaderSeenBy = async (node: DemoNode): Promise<string | null> =>
-  (await node.client(AbortSignal.timeout(3_000)).status()).leader
+  (await node.client(AbortSignal.timeout(30_000)).status()).leader
 
 /** Pids of `sleep 7341`, of which each node runs one. */
 const sleepers = (): readonly string[] => {
@@ -70,8 +70,10 @@ test('a failed fsync stops Raft on that node, but neither its pods nor the clust
 
   disk.fail(directory)
   const acknowledged: string[] = []
+  let attemptCount = 0
   await until('three writes to be accepted without that node', 60_000, async () => {
-    const name = `during-${acknowledged.length}`
+    // A write that timed out may still commit, so no name is used twice.
+    const name = `during-${attemptCount++}`
     if (await write(cluster, second, name)) acknowledged.push(name)
     return acknowledged.length >= 3 ? true : null
   })

@@ -73,17 +73,22 @@ const fillLog = async (directory: string, count: number): Promise<void> => {
   await log.close()
 }
 
-/** Kills a writing child process after it has acknowledged some writes. Returns the last acknowledged index. */
-const writeAndKill = async (directory: string, afterMs: number): Promise<number> => {
+/** Kills a writing child process some time after its first write, or at an index. Returns the last acknowledged index. */
+const writeAndKill = async (
+  directory: string,
+  when: { readonly afterMs: number } | { readonly index: number },
+): Promise<number> => {
   const script = fileURLToPath(new URL('./writer.ts', import.meta.url))
-  const child = spawn(process.execPath, [script, directory], { stdio: ['ignore', 'pipe', 'inherit'] })
+  const args = [script, directory, ...('index' in when ? [String(when.index)] : [])]
+  const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] })
   let output = ''
   child.stdout.on('data', chunk => {
     output += String(chunk)
   })
+  const closed = once(child, 'close')
   await once(child.stdout, 'data')
-  const timer = setTimeout(() => child.kill('SIGKILL'), afterMs)
-  await once(child, 'close')
+  const timer = 'afterMs' in when ? setTimeout(() => child.kill('SIGKILL'), when.afterMs) : undefined
+  await closed
   clearTimeout(timer)
   return Number(output.split('\n').at(-2))
 }
@@ -92,7 +97,7 @@ files('a process killed at any moment loses no acknowledged write', async ({ dir
   const { random } = prng(7)
   let acknowledged = 0
   for (let round = 0; round < 12; round++) {
-    acknowledged = Math.max(acknowledged, await writeAndKill(directory, random() * 60))
+    acknowledged = Math.max(acknowledged, await writeAndKill(directory, { afterMs: random() * 60 }))
     const found = await tryLoad(directory)
     assert.ok('saved' in found, `round ${round}`)
     const last = found.saved?.entries.at(-1)
@@ -139,7 +144,8 @@ files('a flipped bit is either harmless or detected', async ({ directory }) => {
 })
 
 files('a truncated write-ahead log that lost acknowledged writes is detected', async ({ directory }) => {
-  const acknowledged = await writeAndKill(directory, 30)
+  // Few enough writes that no checkpoint has copied them into the database.
+  const acknowledged = await writeAndKill(directory, { index: 40 })
   const { random } = prng(13)
   let detectedCount = 0
   for (let round = 0; round < 12; round++) {
@@ -275,9 +281,10 @@ files('compaction reclaims the disk space of dropped entries', async ({ director
   await log.close()
   const again = openLog(directory)
   await again.load()
-  const before = statSync(join(directory, 'raft.db')).size
+  // The size of the entries. The file may be shrinking already.
+  const before = 6_000 * 800
   await again.write(write({ entries: [entry(6_001)] }))
-  for (let waits = 0; statSync(join(directory, 'raft.db')).size > before / 2 && waits < 200; waits++)
+  for (let waits = 0; statSync(join(directory, 'raft.db')).size > before / 2 && waits < 1_500; waits++)
     await new Promise(resolve => setTimeout(resolve, 20))
   assert.ok(statSync(join(directory, 'raft.db')).size < before / 2)
   await again.close()

@@ -1,11 +1,14 @@
-/** A child process that writes to a log forever, and prints each acknowledged index. storage.test.ts kills it. */
+/**
+ * A child process that writes to a log, and prints each acknowledged index. storage.test.ts kills it, or it kills itself
+ * once it has reached the given index.
+ */
 import { writeSync } from 'node:fs'
 import { openSqliteLog } from '../../../node/consensus/disk/sqlite-log.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
 import { entry, metaAt, write } from './contract.ts'
 
-const directory = process.argv[2]
-if (directory === undefined) throw new Error('usage: writer.ts DIRECTORY')
+const [directory, fatalIndex = 'Infinity'] = process.argv.slice(2)
+if (directory === undefined) throw new Error('usage: writer.ts DIRECTORY [INDEX]')
 const log = openSqliteLog({ directory, log: silentLog })
 const loaded = await log.load()
 let last = loaded?.entries.at(-1)?.index ?? loaded?.snapshot?.index ?? 0
@@ -24,4 +27,5 @@ for (;;) {
     group.push(log.write(write({ compact: { snapshot: metaAt(last - 10), firstIndex } })))
   }
   await Promise.all(group)
+  if (last >= Number(fatalIndex)) process.kill(process.pid, 'SIGKILL')
 }

@@ -18,10 +18,11 @@ import { generateIdentity, type Identity } from '../../../node/transport/identit
 import { PING_TIMEOUT_MS, SILENT_MS_MAX } from '../../../node/transport/keep-alive.ts'
 import { createLibp2pTransport, type Libp2pTransport } from '../../../node/transport/libp2p.ts'
 import { createNode, multiaddr, type Node } from '../../../node/transport/libp2p-node.ts'
+import { JOIN_MS_MAX } from '../../../node/transport/non-member-limits.ts'
 import { QUEUE_BYTES_MAX } from '../../../node/transport/outbox.ts'
 import { GOSSIPSUB } from '../../../node/transport/pubsub.ts'
 import { prng } from '../../harness/prng.ts'
-import { all, CALL, fastClock, introduce, mesh, type Peer, until, withRecording } from './world.ts'
+import { all, CALL, introduce, mesh, type Peer, until, withRecording } from './world.ts'
 
 type Ours = Peer & Libp2pTransport
 
@@ -88,7 +89,11 @@ story('twenty nodes on one address receive each other’s rumours', async () => 
 })
 
 story('a non-member may only call join, and is disconnected', async () => {
-  const [ours, nonMember] = [await open(undefined, fastClock), await openRaw(await generateIdentity())]
+  let nowMs = 0
+  const [ours, nonMember] = [
+    await open(undefined, { ...clock, monotonicMs: () => nowMs }),
+    await openRaw(await generateIdentity()),
+  ]
   const rumors: unknown[] = []
   ours.onPublished('rumors', (_, rumor) => rumors.push(rumor))
   ours.onCall('join', async function* () {
@@ -112,6 +117,7 @@ story('a non-member may only call join, and is disconnected', async () => {
   }
   assert.ok(await isServed('/tutti/join/1'))
   await assertRejects(nonMember.services.hello.greet(connection, soon()))
+  nowMs += JOIN_MS_MAX + 1
   await until('the non-member to be disconnected', () => connection.status !== 'open')
   assert.equal(ours.heard, [])
   assert.equal(rumors, [])
@@ -353,15 +359,10 @@ story('a node that an injected fault has cut off refuses probes', async () => {
 
 story('a new connection of the same identity replaces the old one', async () => {
   const identity = await generateIdentity()
-  const [ours, first, second] = [
-    await open(undefined, fastClock),
-    await openRaw(identity),
-    await openRaw(identity),
-  ]
+  const [ours, first, second] = [await open(), await openRaw(identity), await openRaw(identity)]
   ours.admit(new Set([ours.self, identity.peerId]))
   await first.services.hello.greet(await dialRaw(first, ours), soon())
   await until('the first connection', () => ours.connected().size === 1)
-  await new Promise(resolve => setTimeout(resolve, 200))
   const newer = await dialRaw(second, ours)
   await second.services.hello.greet(newer, soon())
   await until('the replacement', () => ours.events.length === 3)

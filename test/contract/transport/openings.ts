@@ -69,7 +69,8 @@ export const openings = (story: Story): void => {
       ({ request, signal }) =>
         new Promise(() => signal.addEventListener('abort', () => aborted.push(String(request)))),
     )
-    assert.is(await codeOf(ash.open(oak.self, 'late', { timeoutMs: 100 })), 'E_TIMEOUT')
+    // The request must reach the acceptor before the deadline.
+    assert.is(await codeOf(ash.open(oak.self, 'late', CALL)), 'E_TIMEOUT')
     const controller = new AbortController()
     const opening = codeOf(ash.open(oak.self, 'cancelled', { ...CALL, signal: controller.signal }))
     controller.abort()

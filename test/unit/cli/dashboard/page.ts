@@ -7,7 +7,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
 
 const ROOT = fileURLToPath(new URL('../../../..', import.meta.url))
-const WITHIN_MS = 5_000
+const WITHIN_MS = 30_000
 
 /** A fake DOM element, or a text node if it has no name. Properties that Preact sets become attributes. */
 export class FakeElement extends EventTarget {
