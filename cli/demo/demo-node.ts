@@ -7,13 +7,16 @@ import { Failure } from '../../node/diagnostics/errors.ts'
 import type { StatusView } from '../../node/dialects/native/schema/api.ts'
 import { socketPath } from '../../node/files/paths.ts'
 import { Client } from '../client/client.ts'
+import { listLiveProcesses } from './processes.ts'
 
 const LAUNCHER = fileURLToPath(new URL('../bin.mjs', import.meta.url))
 const PEER_PORT = 7701
 const API_PORT = 7700
 const READY_WITHIN_MS = 60_000
 const STOP_WITHIN_MS = 8_000
+const KILLED_WITHIN_MS = 30_000
 const POLL_MS = 50
+const KILL_POLL_MS = 5
 
 export type DemoRuntime = 'process' | 'docker'
 
@@ -130,10 +133,18 @@ export class DemoNode {
     clearTimeout(killTimer)
   }
 
-  /** Sends SIGKILL to the process group immediately. */
+  /**
+   * Sends SIGKILL to the process group, and returns when its sockets are closed and its locks are released. It blocks,
+   * so that it also works in an exit handler.
+   */
   kill(): void {
     const { pid } = this
-    if (pid !== null) sigkill(-pid)
+    if (pid === null) return
+    sigkill(-pid)
+    const deadlineMs = performance.now() + KILLED_WITHIN_MS
+    while (listLiveProcesses().some(({ group }) => group === pid) && performance.now() < deadlineMs)
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, KILL_POLL_MS)
+    this.#child = null
   }
 
   #startError(why: string): Failure {

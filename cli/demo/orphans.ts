@@ -3,14 +3,16 @@ import { readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs'
 import { basename } from 'node:path'
 import { fetchFromEngine } from '../../node/runtime/engine/http.ts'
 import { pause, sigkill } from './demo-node.ts'
+import { type LiveProcess, listLiveProcesses, readOrEmpty } from './processes.ts'
 
 const ROUNDS_MAX = 20
 const ROUND_MS = 50
+const EXITED_WITHIN_MS = 30_000
 const ENGINE_TIMEOUT_MS = 15_000
 
 /**
- * Kills the processes of all nodes below `directory`, retrying for about a second. Also deletes the in-memory files of
- * their pods.
+ * Kills the processes of all nodes below `directory`, or of the node that owns it, and waits until they have exited.
+ * Also deletes the in-memory pod files of the nodes below it.
  */
 export const killOrphans = async (directory: string): Promise<void> => {
   await killAll(directory)
@@ -21,12 +23,19 @@ export const killOrphans = async (directory: string): Promise<void> => {
 }
 
 const killAll = async (directory: string): Promise<void> => {
+  const killed: LiveProcess[] = []
   for (let round = 0; round < ROUNDS_MAX; round++) {
     const strays = findProcesses(directory)
-    if (strays.length === 0) return
-    for (const pid of strays) sigkill(pid)
+    if (strays.length === 0) break
+    for (const { pid } of strays) sigkill(pid)
+    killed.push(...strays)
     await pause(ROUND_MS)
   }
+  // A process that was already exiting can be recognised only by its group.
+  const isDying = ({ pid, group, isExiting }: LiveProcess): boolean =>
+    killed.some(stray => stray.group === group && (stray.pid === pid || isExiting))
+  const deadlineMs = performance.now() + EXITED_WITHIN_MS
+  while (listLiveProcesses().some(isDying) && performance.now() < deadlineMs) await pause(ROUND_MS)
 }
 
 /**
@@ -35,21 +44,18 @@ const killAll = async (directory: string): Promise<void> => {
  * (node/runtime/process/process-tree.ts), or its working directory below `directory`. A user's shell may also work
  * there, but it has PATH set and no pod id.
  */
-const findProcesses = (directory: string): number[] => {
+const findProcesses = (directory: string): readonly LiveProcess[] => {
   const pods = new Set(foldersIn(directory).flatMap(node => foldersIn(`${directory}/${node}/pods`)))
   const isStray = (pid: number): boolean => {
     const command = readOrEmpty(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8'))
-    if (command.includes(`\0--data\0${directory}/`)) return true
+    if (['/', '\0'].some(end => command.includes(`\0--data\0${directory}${end}`))) return true
     const environment = readOrEmpty(() => readFileSync(`/proc/${pid}/environ`, 'latin1'))
     const pod = podIn(environment)
     if (pods.has(pod)) return true
     if (pod === '' && /(?:^|\0)PATH=/.test(environment)) return false
     return readOrEmpty(() => readlinkSync(`/proc/${pid}/cwd`)).startsWith(`${directory}/`)
   }
-  return foldersIn('/proc')
-    .filter(name => /^\d+$/.test(name))
-    .map(Number)
-    .filter(pid => pid !== process.pid && isStray(pid))
+  return listLiveProcesses().filter(({ pid }) => pid !== process.pid && isStray(pid))
 }
 
 /** Extracts the pod id from a process environment. Nodes of the previous Tutti version set only TUTTI_POD_ID. */
@@ -61,15 +67,6 @@ const foldersIn = (path: string): readonly string[] => {
     return readdirSync(path)
   } catch {
     return []
-  }
-}
-
-/** Returns an empty string if the read fails, as it does when the process has exited or belongs to another user. */
-const readOrEmpty = (read: () => string): string => {
-  try {
-    return read()
-  } catch {
-    return ''
   }
 }
 

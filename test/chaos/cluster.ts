@@ -14,7 +14,8 @@ import type { Host, HostOptions } from './host.ts'
 import { Lab } from './lab.ts'
 
 const PEER_PORT = 7701
-const READ_TIMEOUT_MS = 3_000
+/** Longer than a stall of a busy machine, because a read that times out looks like an empty list. */
+const READ_TIMEOUT_MS = 10_000
 
 export class LabCluster {
   readonly lab: Lab
@@ -92,8 +93,8 @@ export class LabCluster {
     })
   }
 
-  async workloadNames(host: Host): Promise<readonly string[]> {
-    const workloads = await this.#read(host, client => client.workloads())
+  async workloadNames(host: Host, consistency: 'local' | 'linear' = 'local'): Promise<readonly string[]> {
+    const workloads = await this.#read(host, client => client.with({ consistency }).workloads())
     return (workloads ?? []).map(item => item.name).sort()
   }
 

@@ -1,7 +1,17 @@
 /** One host of the lab: its power, network link, container engine and Tutti daemon. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
-import { chmodSync, closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  readlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
+import { listLiveProcesses, readLiveProcess, readOrEmpty } from '../../cli/demo/processes.ts'
 import { type Cable, plug, setAddress } from '../harness/bridge.ts'
 import { LAUNCHER, NODE_LAUNCHER } from '../harness/program/launcher.ts'
 import { attempt, type Finished, must, run, until } from '../harness/run-command.ts'
@@ -41,6 +51,8 @@ export class Host implements Cable {
    * SIGCONT.
    */
   #nsenter: ChildProcess | null = null
+  /** Processes that were told to exit. `pgrep` stops finding them before they release their ports and locks. */
+  #dying: number[] = []
   readonly #labDirectory: string
   /** Without an engine, the node runs pods as processes. */
   readonly #hasEngine: boolean
@@ -247,7 +259,9 @@ export class Host implements Cable {
       encoding: 'utf8',
     })
     for (const pid of (done.stdout ?? '').split('\n').filter(text => text !== '')) {
-      if (!readComm(Number(pid)).startsWith('nsenter')) attempt('kill', [`-${signal}`, pid])
+      if (readComm(Number(pid)).startsWith('nsenter')) continue
+      attempt('kill', [`-${signal}`, pid])
+      if (signal === 'SIGKILL' || signal === 'SIGTERM') this.#dying.push(Number(pid))
     }
     if (signal === 'SIGCONT') this.#nsenter?.kill('SIGCONT')
   }
@@ -258,7 +272,9 @@ export class Host implements Cable {
   }
 
   async nodeIsGone(): Promise<void> {
-    await until(`the daemon on ${this.name} to exit`, 20_000, () => (this.nodePid() === null ? true : null))
+    await until(`the daemon on ${this.name} to exit`, 20_000, () =>
+      this.nodePid() === null && this.#haveAllExited() ? true : null,
+    )
   }
 
   /** Runs a CLI command on this host against its own node's socket. */
@@ -284,15 +300,25 @@ export class Host implements Cable {
 
   killInit(): void {
     const pid = this.#initPid()
-    if (pid !== null) attempt('kill', ['-9', String(pid)])
+    if (pid !== null) {
+      this.#dying.push(...listOthersInNamespace(pid))
+      attempt('kill', ['-9', String(pid)])
+    }
     this.#init?.kill('SIGKILL')
     this.#nsenter?.kill('SIGKILL')
   }
 
   /** Waits until the kernel has torn down the host. */
   async isGone(): Promise<void> {
-    await until(`${this.name} to be gone`, 20_000, () => (this.#initPid() === null ? true : null))
+    await until(`${this.name} to be gone`, 20_000, () =>
+      this.#initPid() === null && this.#haveAllExited() ? true : null,
+    )
     this.#init = null
+  }
+
+  #haveAllExited(): boolean {
+    this.#dying = this.#dying.filter(pid => readLiveProcess(pid) !== null)
+    return this.#dying.length === 0
   }
 
   #initPid(): number | null {
@@ -338,6 +364,16 @@ dockerd --data-root ${this.directory}/docker --exec-root /run/exec -H unix://${t
   --bip 10.42.${this.number}.1/24 --cgroup-parent /${LAB_GROUP}/${this.name} --storage-driver overlay2 --log-level warn \\
   >>${this.directory}/dockerd.log 2>&1 &`
   }
+}
+
+/** Lists the other processes in the PID namespace of `init`. It exits itself only when all of them have been reaped. */
+const listOthersInNamespace = (init: number): readonly number[] => {
+  const namespaceOf = (pid: number): string => readOrEmpty(() => readlinkSync(`/proc/${pid}/ns/pid`))
+  const namespace = namespaceOf(init)
+  if (namespace === '') return []
+  return listLiveProcesses()
+    .map(({ pid }) => pid)
+    .filter(pid => pid !== init && namespaceOf(pid) === namespace)
 }
 
 const readComm = (pid: number): string => {

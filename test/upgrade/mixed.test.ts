@@ -66,8 +66,12 @@ const useAll = async (cluster: MixedCluster, name: string, by: Caller): Promise<
     [1, 2, 3].map(slot => `${name}.${slot} running`),
   )
   assert.is(new Set(items.map(pod => pod.node)).size, 3, 'each node runs one pod')
-  const { stdout } = await tutti(['logs', name])
-  assert.is(stdout.match(/updated/g)?.length, 3, stdout)
+  // A running pod may not have written anything yet.
+  const lines = await until('the output of three pods', 30_000, async () => {
+    const found = (await tutti(['logs', name])).stdout.match(/updated/g) ?? []
+    return found.length >= 3 ? found : null
+  })
+  assert.is(lines.length, 3)
   await tutti(['rm', name])
 }
 

@@ -67,14 +67,15 @@ const waitForBalance = (cluster: LabCluster): Promise<unknown> =>
 export const allNodesDie = async (cluster: LabCluster): Promise<void> => {
   await waitForBalance(cluster)
   const before = containers(cluster)
-  const workloads = await cluster.workloadNames(cluster.lab.host(1))
+  const workloads = await cluster.workloadNames(cluster.lab.host(1), 'linear')
   assert.ok(before.size > 0, 'containers are running before the kill')
   for (const host of cluster.lab.hosts) host.signalNode('SIGKILL')
   for (const host of cluster.lab.hosts) await host.nodeIsGone()
   assert.equal(containers(cluster), before, 'containers outlive their daemons')
   for (const host of cluster.lab.hosts) host.startNode([])
   await waitForCluster(cluster)
-  assert.equal(await cluster.workloadNames(cluster.lab.host(1)), workloads)
+  // A node can have a leader before it has applied the last entries of its log again.
+  assert.equal(await cluster.workloadNames(cluster.lab.host(1), 'linear'), workloads)
   await cluster.healthy('web', 10, cluster.lab.host(1), 20_000)
   const sorted = (rows: Map<string, string>): readonly string[] => [...rows.values()].sort()
   assert.equal(sorted(containers(cluster)), sorted(before), 'every container was adopted')

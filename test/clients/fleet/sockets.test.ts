@@ -128,9 +128,16 @@ test('a Unix socket reactivates its service for each client, also after failover
   assert.is(new Set(pids).size, 3, 'each client is served by a new process')
   assert.is(statSync(path).mode & 0o777, 0o600)
   const victim = cluster.nodes.find(({ address }) => address === host)!
-  victim.kill()
-  await killOrphans(join(cluster.directory, victim.name))
-  assert.is(await fetchPid().catch(thrown => thrown.code), 'ECONNREFUSED', 'the stale socket file remains')
+  // The other nodes are frozen, so that none takes the socket over before the assertion.
+  const others = cluster.nodes.filter(node => node !== victim)
+  for (const { pid } of others) process.kill(pid!, 'SIGSTOP')
+  try {
+    victim.kill()
+    await killOrphans(victim.directory)
+    assert.is(await fetchPid().catch(thrown => thrown.code), 'ECONNREFUSED', 'the stale socket file remains')
+  } finally {
+    for (const { pid } of others) process.kill(pid!, 'SIGCONT')
+  }
   await until('another node to listen on the socket', SOON_MS, () => fetchPid().catch(() => null))
 })
 

@@ -235,7 +235,11 @@ test('socket activation loses none of 10,000 requests across ten crashes and ten
     const before = await until('a running pod', SOON_MS, async () => (await podOfShop()) ?? null)
     const served = count
     await until('1,000 more requests', SOON_MS, () => Promise.resolve(count > served + 1_000 ? true : null))
-    failures += (await podOfShop())?.restarts ?? 0
+    failures += await until(
+      'the crash to be reported',
+      SOON_MS,
+      async () => (await podOfShop())?.restarts || null,
+    )
     await ash.restart('shop')
     await until('a replacement pod', SOON_MS, async () => {
       const pod = await podOfShop()

@@ -1,5 +1,7 @@
 """Runs the examples in the manual of the marathon package, in order. Arguments: the server and a token."""
+import pathlib
 import sys
+import tempfile
 import time
 
 from marathon import MarathonClient, NotFoundError
@@ -24,7 +26,10 @@ def settled():
     return until("no deployment", lambda: not client.list_deployments())
 
 
-SERVER = "exec python3 -m http.server $PORT0 --bind $HOST"
+# The first deployment lasts until this file exists.
+folder = tempfile.TemporaryDirectory()
+gate = pathlib.Path(folder.name, "serve")
+SERVER = "until [ -e %s ]; do sleep 0.1; done; exec python3 -m http.server $PORT0 --bind $HOST" % gate
 
 assert client.ping() == b"pong"
 app = MarathonApp(
@@ -49,6 +54,7 @@ try:
     raise SystemExit("an app that is being deployed is not locked")
 except ConflictError as error:
     assert "locked by one or more deployments" in error.error_message, error.error_message
+gate.touch()
 settled()
 
 tasks = until("two healthy tasks", lambda: len(client.list_tasks("shop/web")) == 2 and client.list_tasks("shop/web"))

@@ -34,7 +34,7 @@ marathon task list /tools/clock | grep -c /tools/clock | grep 2
 task=$(marathon task list --quiet /tools/clock | head -1)
 marathon task show "$task" | grep TASK_RUNNING
 marathon task stop "$task" | grep "$task"
-marathon task kill --scale "$(marathon task list --quiet /tools/clock | head -1)" | grep 'Created deployment'
+marathon task kill --scale "$(marathon task list --quiet /tools/clock | grep -vF "$task" | head -1)" | grep 'Created deployment'
 settle
 marathon app version list /tools/clock 2>/dev/null || marathon version list /tools/clock | grep Z
 marathon app restart /tools/clock | grep 'Created deployment'

@@ -135,7 +135,8 @@ test('a group starts and updates in dependency order, and rolls back even after 
     id: '/orders',
     apps: [
       app('db', version),
-      app('api', version, { dependencies: ['db'] }),
+      // Version 3 never becomes healthy, so its deployment stays at the second step.
+      app('api', version, { dependencies: ['db'], ...(version === '3' && { cmd: 'exec sleep 1000' }) }),
       app('log', version, { instances: 4, constraints: [['hostname', 'UNIQUE']], dependencies: ['api'] }),
     ],
   })

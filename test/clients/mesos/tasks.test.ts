@@ -1,4 +1,6 @@
 /** The lifecycle of Mesos tasks on a real node, and the status updates that their framework receives. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { LocalCluster } from '../../harness/local-cluster.ts'
@@ -187,12 +189,23 @@ test('a task whose health check fails gets TASK_FAILED', async () => {
 })
 
 test('the tasks of a group finish independently, and one failure kills the rest', async () => {
+  const gate = join(cluster.directory, 'fail')
   await scheduler.launch(
-    [info('first', 'sleep 1'), info('second', 'sleep 3; exit 3'), info('third', 'sleep 1000')],
+    [
+      info('first', 'sleep 1'),
+      info('second', `until [ -e ${gate} ]; do sleep 0.1; done; exit 3`),
+      info('third', 'sleep 1000'),
+    ],
     true,
   )
   assert.is((await scheduler.ended('first')).state, 'TASK_FINISHED')
+  await until(
+    'the second task to run',
+    SOON_MS,
+    () => scheduler.statesOf('second').includes('TASK_RUNNING') || null,
+  )
   assert.equal(scheduler.statesOf('second'), ['TASK_STARTING', 'TASK_RUNNING'])
+  writeFileSync(gate, '')
   assert.is((await scheduler.ended('second')).message, 'Command exited with status 3')
   assert.is((await scheduler.ended('third')).state, 'TASK_KILLED')
 })

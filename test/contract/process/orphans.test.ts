@@ -1,10 +1,14 @@
 import { type ChildProcess, spawn } from 'node:child_process'
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+import { once } from 'node:events'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
+import { DemoNode } from '../../../cli/demo/demo-node.ts'
 import { killOrphans } from '../../../cli/demo/orphans.ts'
+import { until } from '../../harness/run-command.ts'
 
 const story = suite<{ directory: string; children: ChildProcess[] }>('orphan cleanup of the demo')
 
@@ -38,5 +42,40 @@ story('pod processes are killed, but not a user’s shell in the directory of a 
     ['SIGKILL', 'SIGKILL', 'SIGKILL', null],
   )
 })
+
+/** Listens in its data directory. The kernel frees its memory before it closes the socket, which takes a while. */
+const SERVER = `
+globalThis.ballast = Buffer.alloc(128 * 1024 * 1024, 1)
+require('node:net').createServer().listen(process.argv[process.argv.indexOf('--data') + 1] + '/socket')`
+
+const KILLS: Readonly<Record<string, (node: DemoNode) => unknown>> = {
+  kill: node => node.kill(),
+  killOrphans: node => killOrphans(node.directory),
+}
+
+for (const [name, kill] of Object.entries(KILLS))
+  story(`the socket of a daemon is closed when ${name} returns`, async ({ directory }) => {
+    const launcher = join(directory, 'server.cjs')
+    writeFileSync(launcher, SERVER)
+    const node = new DemoNode('ash', '127.0.0.1', directory)
+    mkdirSync(node.directory)
+    const tryToConnect = (): Promise<string> => {
+      const socket = connect(join(node.directory, 'socket'))
+      return once(socket, 'connect')
+        .then(
+          () => 'connected',
+          thrown => thrown.code,
+        )
+        .finally(() => socket.destroy())
+    }
+    node.start({ runtime: 'process', join: null, token: null, launcher })
+    try {
+      await until('the server to listen', 60_000, async () => (await tryToConnect()) === 'connected' || null)
+      await kill(node)
+      assert.is(await tryToConnect(), 'ECONNREFUSED')
+    } finally {
+      node.kill()
+    }
+  })
 
 story.run()

@@ -47,6 +47,10 @@ const otherDies = async (cluster: LabCluster, voter: Host, other: Host): Promise
 }
 
 const voterDies = async (cluster: LabCluster, voter: Host, other: Host): Promise<void> => {
+  // The learner hears of a commit after the voter.
+  await until('the learner to list its pods as running', 30_000, async () =>
+    (await countOn(cluster, other, other)) === POD_COUNT ? true : null,
+  )
   voter.kill({ silent: true })
   await until('no leader is known', 30_000, async () =>
     (await cluster.status(other))?.leader === null ? true : null,

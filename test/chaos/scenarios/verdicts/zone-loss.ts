@@ -78,10 +78,13 @@ const blip = async (cluster: LabCluster): Promise<void> => {
 
 const dies = async (cluster: LabCluster, isLeading: boolean): Promise<void> => {
   const { lost, rest, witness } = await choose(cluster, isLeading)
-  for (const host of lost) host.kill({ silent: true })
   const startedMs = performance.now()
+  // A kill takes longer than unplugging, and the hosts must fail together.
+  for (const host of lost) host.unplug()
+  for (const host of lost) host.killInit()
   const [first] = lost
-  const deadMs = await waitForNodeState(cluster, first as Host, { state: 'dead', witness })
+  await waitForNodeState(cluster, first as Host, { state: 'dead', witness })
+  const deadMs = performance.now() - startedMs
   assert.ok(deadMs >= WAIT_MS, `declared dead after ${formatSeconds(deadMs)}`)
   await cluster.healthyOn('web', COUNT, rest, witness, 30_000)
   console.log(
