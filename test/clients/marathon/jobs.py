@@ -22,11 +22,10 @@ def job(name):
     return next(each for each in client.list() if each["name"] == name)
 
 
-soon = (datetime.now(timezone.utc) + timedelta(seconds=2)).strftime("%Y-%m-%dT%H:%M:%SZ")
 first = {
     "name": "nightly export",
     "command": "echo exported",
-    "schedule": "R2/" + soon + "/PT1H",
+    "schedule": "R2/2200-01-01T00:00:00Z/PT1H",
     "epsilon": "PT30M",
     "owner": "ops@example.com",
     "disabled": False,
@@ -38,6 +37,9 @@ assert job("nightly export")["owner"] == "ops@example.com"
 assert job("nightly export")["schedule"] == first["schedule"]
 client.add({"name": "report", "command": "echo report", "parents": ["nightly export"], "owner": "", "disabled": False, "cpus": 0.1, "mem": 16})
 client.add({"name": "broken", "command": "exit 3", "schedule": "R//PT1H", "retries": 0, "owner": "", "disabled": True, "cpus": 0.1, "mem": 16})
+# The job becomes due only now, when its dependent job exists.
+soon = (datetime.now(timezone.utc) + timedelta(seconds=2)).strftime("%Y-%m-%dT%H:%M:%SZ")
+client.update(dict(first, schedule="R2/" + soon + "/PT1H"))
 until("the run at its time", lambda: job("nightly export")["successCount"] == 1)
 until("the run after it", lambda: job("report")["successCount"] == 1)
 client.run("nightly export")
