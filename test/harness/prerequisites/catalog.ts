@@ -32,6 +32,19 @@ export const PEBBLE = debianPackages('Pebble, an ACME server', {
 })
 export const KNOT = debianPackages('Knot DNS', { packages: ['knot'], files: ['knotd', 'knotc'] })
 
+// Volumes and backups
+
+export const RESTIC = program('restic')
+export const RSYNC = program('rsync')
+export const ATTR = debianPackages('attr and acl', {
+  packages: ['attr', 'acl'],
+  files: ['setfattr', 'getfattr', 'setfacl', 'getfacl'],
+})
+/** For a file system with reflinks on a loop device. */
+export const MKFS_XFS = program('mkfs.xfs', 'xfsprogs')
+/** An S3 server. */
+export const SEAWEEDFS = condaPackage('seaweedfs', '4.18', 'weed')
+
 // Tools
 
 export const CHROMIUM = debianPackages('Chromium', {
