@@ -67,8 +67,33 @@ export type VolumeHere = {
   readonly path?: string
 }
 
+export type VolumeSide = { readonly name: string; readonly label: string; readonly path: string }
+
+/**
+ * Direct access to the files of this node's volumes. A side is a directory on the same file system as the volume. No pod
+ * sees it, and neither `VolumeStore.remove` nor `docker volume prune` deletes it. A label consists of letters, digits,
+ * dots and dashes. Methods throw E_INVALID if the daemon cannot reach the files, or if the volume has none on this disk.
+ */
+export type VolumeDirectories = {
+  /** Returns the host path of the volume's files. Creates the volume if it is missing. */
+  live(name: string): Promise<string>
+  /** Returns the host path of a side. Creates the side if it is missing. */
+  side(name: string, label: string): Promise<string>
+  sides(): Promise<readonly VolumeSide[]>
+  /**
+   * Makes the side `label` the live files. The previous live files, if there are any, become the side `previous.label`.
+   * Durable and crash-safe. Does nothing if the side `label` does not exist, so a retry must not call `side` first.
+   * Throws E_CONFLICT if a container runs with the volume, or if the side `previous.label` already has files.
+   */
+  activate(name: string, label: string, previous: { readonly label: string }): Promise<void>
+  /** Idempotent. After a crash, the side is either complete or absent. */
+  removeSide(name: string, label: string): Promise<void>
+}
+
 /** The volumes on this node, by their names in the cluster. */
 export type VolumeStore = {
+  /** Absent if the runtime has no real files. */
+  readonly directories?: VolumeDirectories
   /** `isQuick` skips the sizes, which are slow to measure. */
   list(how?: { readonly isQuick: boolean }): Promise<readonly VolumeHere[]>
   /** `create` and `remove` are idempotent. */
