@@ -192,7 +192,7 @@ export class Libp2pTransport implements Transport {
   callAddress: Transport['callAddress'] = (...args) => this.#calls.callAddress(...args)
   onCall: Transport['onCall'] = (...args) => this.#calls.onCall(...args)
   open: Transport['open'] = (...args) => this.#calls.open(...args)
-  onOpen: Transport['onOpen'] = acceptor => this.#calls.onOpen(acceptor)
+  onOpen: Transport['onOpen'] = (acceptor, service) => this.#calls.onOpen(acceptor, service)
   missing: Transport['missing'] = () => this.#connector.missing()
   setAddresses: Transport['setAddresses'] = (...known) => this.#connector.setAddresses(...known)
   onPeer: Transport['onPeer'] = handler => void this.#peerHandlers.push(handler)

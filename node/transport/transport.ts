@@ -117,7 +117,8 @@ export type Transport = {
    * version does not support such streams, E_BUSY if too many are open, or the acceptor's own.
    */
   open(to: PeerId, request: unknown, options: CallOptions): Promise<Pipe>
-  onOpen(acceptor: Acceptor): void
+  /** Sets the acceptor for requests whose field `service` has this value, or without one, for all other requests. */
+  onOpen(acceptor: Acceptor, service?: string): void
 
   /**
    * Sets the admitted peers, from the member list in the replicated state. Connections of removed peers are closed at

@@ -12,6 +12,23 @@ import type { Pipe, PipeSink } from './pipe.ts'
 const ACCEPTED = 0
 const REJECTED = 1
 
+/** Routes inbound streams by the field `service` of their request. */
+export class Acceptors {
+  readonly #byService = new Map<unknown, Acceptor>()
+
+  set(acceptor: Acceptor, service: string | undefined): void {
+    this.#byService.set(service, acceptor)
+  }
+
+  readonly accept: Acceptor = async opening => {
+    const { service } = Object(opening.request) as { readonly service?: unknown }
+    const acceptor = this.#byService.get(service) ?? this.#byService.get(undefined)
+    if (acceptor === undefined)
+      throw new Failure('E_UNREACHABLE', 'the node does not accept such streams yet')
+    return acceptor(opening)
+  }
+}
+
 /** Serves the handshake of one inbound stream. */
 export const acceptPipe = (
   pipe: Pipe,

@@ -11,7 +11,7 @@ import { JOIN_FRAME_BYTES_MAX } from '../non-member-limits.ts'
 import { pipeOf, type StreamHandler } from '../streams.ts'
 import type { Acceptor, CallOptions, PeerId, PipeKind, Protocol, Responder } from '../transport.ts'
 import { type PipeServer, placeCall, serveCall } from './calls.ts'
-import { acceptPipe, openPipe } from './openings.ts'
+import { Acceptors, acceptPipe, openPipe } from './openings.ts'
 import type { Pipe } from './pipe.ts'
 
 /** The most concurrent calls per connection and direction. */
@@ -47,6 +47,7 @@ export type PeerCallsOptions = {
 export class PeerCalls {
   readonly #options: PeerCallsOptions
   readonly #servers = new Map<PipeKind, PipeServer>()
+  readonly #acceptors = new Acceptors()
   /** Caches connections that were dialled by address, so that a second call reaches the same peer. */
   readonly #byAddress = new Map<string, Connection>()
 
@@ -58,8 +59,9 @@ export class PeerCalls {
     this.#servers.set(protocol, (pipe, caller, on) => serveCall(pipe, caller, responder, on))
   }
 
-  onOpen(acceptor: Acceptor): void {
-    this.#servers.set('session', (pipe, caller, on) => acceptPipe(pipe, caller, acceptor, on))
+  onOpen(acceptor: Acceptor, service?: string): void {
+    this.#acceptors.set(acceptor, service)
+    this.#servers.set('session', (pipe, caller, on) => acceptPipe(pipe, caller, this.#acceptors.accept, on))
   }
 
   call(to: PeerId, protocol: Protocol, request: unknown, options: CallOptions): AsyncIterable<unknown> {

@@ -6,7 +6,7 @@
 import { Failure } from '../../diagnostics/errors.ts'
 import { decode, encode, FRAME_BYTES_MAX } from '../../encoding/codec.ts'
 import { type PipeServer, placeCall, serveCall } from '../calls/calls.ts'
-import { acceptPipe, openPipe } from '../calls/openings.ts'
+import { Acceptors, acceptPipe, openPipe } from '../calls/openings.ts'
 import type { Pipe } from '../calls/pipe.ts'
 import { CROSSING_MS } from '../dial-loop.ts'
 import { bestResponse } from '../host-probe.ts'
@@ -55,6 +55,7 @@ export class MemoryTransport implements Transport, EndOwner {
   readonly #messageHandlers = new Map<Channel, (from: PeerId, message: unknown) => void>()
   readonly #rumorHandlers = new Map<Topic, (from: PeerId, message: unknown) => void>()
   readonly #servers = new Map<PipeKind, PipeServer>()
+  readonly #acceptors = new Acceptors()
   readonly #peerHandlers: ((event: PeerEvent) => void)[] = []
   readonly #seen = new Set<string>()
   #admitted: ReadonlySet<PeerId> = new Set()
@@ -144,8 +145,10 @@ export class MemoryTransport implements Transport, EndOwner {
   missing: Transport['missing'] = () => this.#connector.missing()
   setAddresses: Transport['setAddresses'] = (...known) => this.#connector.setAddresses(...known)
   onPeer: Transport['onPeer'] = handler => void this.#peerHandlers.push(handler)
-  onOpen: Transport['onOpen'] = acceptor =>
-    void this.#servers.set('session', (pipe, caller, on) => acceptPipe(pipe, caller, acceptor, on))
+  onOpen: Transport['onOpen'] = (acceptor, service) => {
+    this.#acceptors.set(acceptor, service)
+    this.#servers.set('session', (pipe, caller, on) => acceptPipe(pipe, caller, this.#acceptors.accept, on))
+  }
   callAddress: Transport['callAddress'] = (...call) => this.#joinCalls.call(...call)
 
   publish(topic: Topic, message: unknown): void {

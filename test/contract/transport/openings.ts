@@ -52,7 +52,13 @@ export const openings = (story: Story): void => {
     oak.onOpen(async () => {
       throw new Failure('E_NOT_FOUND', { message: 'no such pod', try: 'tutti ps' })
     })
+    oak.onOpen(async () => pipe => pipe.end(), 'files')
     await mesh(ash, oak)
+    assert.is(
+      await codeOf(ash.open(oak.self, { service: 'files' }, CALL)),
+      'opened',
+      'a service has its own acceptor',
+    )
     const failure = await ash.open(oak.self, null, CALL).then(
       () => null,
       (thrown: Failure) => thrown,
