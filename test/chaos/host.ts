@@ -17,6 +17,8 @@ import { LAUNCHER, NODE_LAUNCHER } from '../harness/program/launcher.ts'
 import { attempt, type Finished, must, run, until } from '../harness/run-command.ts'
 
 const COMMAND_TIMEOUT_MS = 60_000
+/** The size of a sparse file. */
+const ENGINE_DISK_SIZE = '20G'
 /**
  * The cgroup of all containers of a lab. Its name contains the PID, because all test processes share the cgroup tree.
  */
@@ -33,6 +35,8 @@ export type HostOptions = {
   readonly nameServer?: string
   /** Extra flags of `tutti start` on every host. */
   readonly nodeFlags?: readonly string[]
+  /** Gives each engine its own file system on a loop device. Its files are visible only inside the host. */
+  readonly engineDisk?: 'ext4' | 'xfs'
 }
 
 export class Host implements Cable {
@@ -58,6 +62,7 @@ export class Host implements Cable {
   readonly #hasEngine: boolean
   readonly #nodeFlags: readonly string[]
   readonly #nameServer: string
+  readonly #diskImage: string | null
 
   constructor(labDirectory: string, number: number, options: HostOptions) {
     this.#nameServer = options.nameServer ?? '127.0.0.1'
@@ -73,6 +78,7 @@ export class Host implements Cable {
     this.dataDirectory = join(this.directory, 'tutti')
     this.dockerSocket = join(this.directory, 'docker.sock')
     mkdirSync(join(this.directory, 'docker'), { recursive: true })
+    this.#diskImage = options.engineDisk === undefined ? null : this.#formatDisk(options.engineDisk)
   }
 
   /** Replaces the address of eth0, as a DHCP server would. */
@@ -316,6 +322,13 @@ export class Host implements Cable {
     this.#init = null
   }
 
+  #formatDisk(type: string): string {
+    const image = join(this.directory, 'disk.img')
+    must('truncate', ['--size', ENGINE_DISK_SIZE, image])
+    must(`mkfs.${type}`, ['-q', image])
+    return image
+  }
+
   #haveAllExited(): boolean {
     this.#dying = this.#dying.filter(pid => readLiveProcess(pid) !== null)
     return this.#dying.length === 0
@@ -358,6 +371,7 @@ while :; do wait; sleep 1; done
 
   #engineScript(): string {
     return `mkdir -p /run/exec
+${this.#diskImage === null ? '' : `mount -o loop,discard ${this.#diskImage} ${this.directory}/docker || exit 1`}
 iptables -w -P FORWARD ACCEPT
 export DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1
 dockerd --data-root ${this.directory}/docker --exec-root /run/exec -H unix://${this.dockerSocket} --pidfile /run/dockerd.pid \\

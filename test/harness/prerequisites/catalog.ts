@@ -42,6 +42,7 @@ export const ATTR = debianPackages('attr and acl', {
 })
 /** For a file system with reflinks on a loop device. */
 export const MKFS_XFS = program('mkfs.xfs', 'xfsprogs')
+export const SQLITE = program('sqlite3')
 /** An S3 server. */
 export const SEAWEEDFS = condaPackage('seaweedfs', '4.18', 'weed')
 
