@@ -14,6 +14,7 @@ import { followPodLimits, followPodNetworks } from './agent/assignments/running-
 import { auditFailedJoin, createAuditWriter } from './api/audit-writer.ts'
 import { assembleNode } from './assemble.ts'
 import { coalescingClock, systemClock } from './async/clock.ts'
+import { connectTargets } from './backups/connect.ts'
 import type { NodeConfig } from './config.ts'
 import { archivingLogs } from './data-directory/archived-logs.ts'
 import { lockDirectory } from './data-directory/lock.ts'
@@ -140,6 +141,8 @@ const run = async (resources: NodeResources, ended: RunningNode['ended']): Promi
   }
   const volumes = await connectVolumes({ ...local, consensus })
   opened.push(() => volumes.stop())
+  const backups = connectTargets({ ...local, consensus, vault: node.vault })
+  opened.push(backups.stop)
   for (const follow of [followPodNetworks, followPodLimits]) opened.push(follow({ ...local, consensus }).stop)
   const history = await recordHistory({ ...local, consensus, takeRequests: network.takeSiteRequests })
   opened.push(history.stop)

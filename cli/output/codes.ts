@@ -95,6 +95,26 @@ const MEANINGS: Readonly<Record<ErrorCode, Meaning>> = {
     means: 'The data directory cannot be read or written.',
     try: 'check its owner, mode and mount, then start the node again',
   },
+  E_BACKUP_FULL: {
+    means: 'The backup target has no space left. Earlier backups are intact.',
+    try: 'free space there, retain fewer backups, or use another target',
+  },
+  E_BACKUP_PASSWORD: {
+    means: "The backup repository does not accept the cluster's password or the recovery key.",
+    try: 'a path that no other cluster uses, or the newest recovery key',
+  },
+  E_BACKUP_LOCKED: {
+    means: 'Another run of restic has locked the backup repository.',
+    try: 'again later; the lock of a machine that died expires after 30 minutes',
+  },
+  E_BACKUP_DAMAGED: {
+    means: 'Files of the backup repository are corrupt or missing.',
+    try: 'another backup, or restic check',
+  },
+  E_BACKUP_FAILED: {
+    means: 'restic is missing or has failed, or the backup target is unreachable or denies access.',
+    try: 'tutti backup-target ls',
+  },
   E_RUNTIME_UNAVAILABLE: {
     means: 'The container engine does not respond.',
     try: 'start the engine, or use --runtime process',

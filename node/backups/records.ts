@@ -112,7 +112,9 @@ export const listRepositories = (state: Pick<State, 'objects' | 'nodes'>): reado
 /**
  * Whether the recovery key can open repositories. `unknown`: an older version created it, which did not keep it.
  */
-export const recoveryKeyStateOf = (state: Pick<State, 'objects' | 'cluster'>): 'none' | 'unknown' | 'known' => {
+export const recoveryKeyStateOf = (
+  state: Pick<State, 'objects' | 'cluster'>,
+): 'none' | 'unknown' | 'known' => {
   const id = state.cluster?.recoveryKey?.id
   if (id === undefined) return 'none'
   return KEY_KIND.read(state, 'recovery')?.id === id ? 'known' : 'unknown'

@@ -12,11 +12,16 @@ const BY_RECOVERY_KEY = {
   known: [],
 }
 
-export const warningsOf = (state: Pick<State, 'objects' | 'cluster' | 'nodes'>, target: string): readonly string[] => {
+export const warningsOf = (
+  state: Pick<State, 'objects' | 'cluster' | 'nodes'>,
+  target: string,
+): readonly string[] => {
   const isAlone = [...state.nodes.values()].filter(node => node.state !== 'left').length < 2
   return [
     ...(target === NODES_TARGET && isAlone
-      ? ['the cluster has one node, so the backups are on the same machine as the data: tutti backup-target set URL']
+      ? [
+          'the cluster has one node, so the backups are on the same machine as the data: tutti backup-target set URL',
+        ]
       : []),
     ...BY_RECOVERY_KEY[recoveryKeyStateOf(state)],
   ]

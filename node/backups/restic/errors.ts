@@ -4,13 +4,19 @@
  */
 import { type ErrorCode, Failure } from '../../diagnostics/errors.ts'
 
-type Cause = { readonly code: ErrorCode; readonly pattern: RegExp; readonly what: string; readonly try: string }
+type Cause = {
+  readonly code: ErrorCode
+  readonly pattern: RegExp
+  readonly what: string
+  readonly try: string
+}
 
 const CHECK_TARGET = 'check the target with: tutti backup-target ls'
 
 const FULL: Cause = {
   code: 'E_BACKUP_FULL',
-  pattern: /no space left|quota exceeded|QuotaExceeded|Insufficient Storage|StorageFull|minimum free (drive|disk)/i,
+  pattern:
+    /no space left|quota exceeded|QuotaExceeded|Insufficient Storage|StorageFull|minimum free (drive|disk)/i,
   what: 'is full',
   try: 'free space there, retain fewer backups, or use another target',
 }
@@ -53,7 +59,8 @@ const CAUSES: readonly Cause[] = [
   },
   {
     code: 'E_BACKUP_FAILED',
-    pattern: /connection refused|no such host|i\/o timeout|no route to host|connection reset|unable to start the sftp/i,
+    pattern:
+      /connection refused|no such host|i\/o timeout|no route to host|connection reset|unable to start the sftp/i,
     what: 'cannot be reached',
     try: CHECK_TARGET,
   },

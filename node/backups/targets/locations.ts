@@ -74,7 +74,10 @@ export const connect = async (
 }
 
 /** Implements `Targets.find`. A directory that several nodes mount is listed once. */
-export const findLocations = async (deps: LocationDeps, path: string): Promise<readonly RepositoryLocation[]> => {
+export const findLocations = async (
+  deps: LocationDeps,
+  path: string,
+): Promise<readonly RepositoryLocation[]> => {
   checkPath(path)
   const { self, transport } = deps
   const state = deps.consensus.state()
@@ -99,7 +102,9 @@ export const findLocations = async (deps: LocationDeps, path: string): Promise<r
     const digests = await Promise.all(probes.map(probe => probe.catch(() => null)))
     for (const [position, { id }] of nodes.entries()) {
       const digest = digests[position] ?? null
-      const isKnown = listRepositories(state).some(each => each.target === target && each.node === id && each.path === path)
+      const isKnown = listRepositories(state).some(
+        each => each.target === target && each.node === id && each.path === path,
+      )
       if (digest === null ? isKnown : digest !== '' && digests.indexOf(digest) === position)
         found.push({ target, node: id })
     }

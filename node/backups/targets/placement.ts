@@ -16,7 +16,10 @@ type Request = {
  * Rendezvous hashing breaks ties. The result is `source` only in a cluster of one node, and null if there are other
  * nodes but none is usable.
  */
-export const chooseHolder = ({ nodes }: Pick<State, 'nodes'>, { source, path, holders, full }: Request): NodeId | null => {
+export const chooseHolder = (
+  { nodes }: Pick<State, 'nodes'>,
+  { source, path, holders, full }: Request,
+): NodeId | null => {
   const others = [...nodes.values()].filter(({ id, state }) => id !== source && state !== 'left')
   if (others.length === 0) return source
   const zone = nodes.get(source)?.labels.zone

@@ -73,7 +73,11 @@ const list = async (directory: string): Promise<readonly { name: string; size: n
   return files
 }
 
-const send = async (path: string, request: IncomingMessage, response: ServerResponse): Promise<number | null> => {
+const send = async (
+  path: string,
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<number | null> => {
   const file = await open(path)
   try {
     const { size } = await file.stat()
@@ -130,7 +134,8 @@ const removeOldUploads = async (root: string): Promise<void> => {
 const makeDurably = async (directory: string): Promise<void> => {
   const first = await mkdir(directory, { recursive: true, mode: 0o700 })
   if (first === undefined) return
-  for (let made = directory; made.length >= first.length; made = dirname(made)) await syncDirectory(dirname(made))
+  for (let made = directory; made.length >= first.length; made = dirname(made))
+    await syncDirectory(dirname(made))
 }
 
 const syncDirectory = async (path: string): Promise<void> => {

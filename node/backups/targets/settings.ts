@@ -44,7 +44,12 @@ export const validateTarget = (given: TargetSettings): TargetSettings => {
   const { region, hostKeys, caCertificate, credentials } = given
   const options = [
     { name: 'an access key id', value: credentials.accessKeyId, type: 's3', from: 'set AWS_ACCESS_KEY_ID' },
-    { name: 'a secret key', value: credentials.secretAccessKey, type: 's3', from: 'set AWS_SECRET_ACCESS_KEY' },
+    {
+      name: 'a secret key',
+      value: credentials.secretAccessKey,
+      type: 's3',
+      from: 'set AWS_SECRET_ACCESS_KEY',
+    },
     { name: 'a region', value: region, type: 's3' },
     { name: 'a CA certificate', value: caCertificate, type: 's3' },
     { name: 'a private SSH key', value: credentials.sshKey, type: 'sftp', from: 'add --ssh-key FILE' },

@@ -24,7 +24,14 @@ import { readResticVersion } from '../restic/run.ts'
 import { warningsOf } from '../warnings.ts'
 import { prepareBackend } from './backend.ts'
 import { prepareKeys, removeOldKeys } from './keys.ts'
-import { checkPath, connect, findLocations, isOnDisk, type LocationDeps, repositoryIdOf } from './locations.ts'
+import {
+  checkPath,
+  connect,
+  findLocations,
+  isOnDisk,
+  type LocationDeps,
+  repositoryIdOf,
+} from './locations.ts'
 import { chooseHolder } from './placement.ts'
 import type { Repository, Targets } from './repository.ts'
 import { openSession, type Session, type SessionDeps } from './session.ts'
@@ -94,9 +101,9 @@ class BackupTargets implements Targets {
       isReadOnly: false,
       connect: scratch => prepareBackend(settings, STATE_PATH, scratch),
     })
-    await this.#inTurn(location, STATE_PATH, () => prepareKeys(withSignal(session, signal), null, true)).finally(
-      session.close,
-    )
+    await this.#inTurn(location, STATE_PATH, () =>
+      prepareKeys(withSignal(session, signal), null, true),
+    ).finally(session.close)
   }
 
   #state() {
@@ -120,7 +127,9 @@ class BackupTargets implements Targets {
   #inTurn<T>(location: RepositoryLocation, path: string, work: () => Promise<T>): Promise<T> {
     const id = repositoryIdOf(location, path)
     const result = (this.#queues.get(id) ?? Promise.resolve()).then(work)
-    const done = result.catch(() => undefined).then(() => this.#queues.get(id) === done && this.#queues.delete(id))
+    const done = result
+      .catch(() => undefined)
+      .then(() => this.#queues.get(id) === done && this.#queues.delete(id))
     this.#queues.set(id, done)
     return result
   }
@@ -132,8 +141,14 @@ class BackupTargets implements Targets {
     const holders = listRepositories(this.#state()).flatMap(each =>
       each.target === target && each.path === path ? (each.node ?? []) : [],
     )
-    for (const [id, atMs] of this.#fullAtMs) if (clock.monotonicMs() - atMs > AVOID_FULL_MS) this.#fullAtMs.delete(id)
-    const node = chooseHolder(this.#state(), { source: self, path, holders, full: [...this.#fullAtMs.keys()] })
+    for (const [id, atMs] of this.#fullAtMs)
+      if (clock.monotonicMs() - atMs > AVOID_FULL_MS) this.#fullAtMs.delete(id)
+    const node = chooseHolder(this.#state(), {
+      source: self,
+      path,
+      holders,
+      full: [...this.#fullAtMs.keys()],
+    })
     if (node !== null) return { target, node }
     throw new Failure('E_BACKUP_FAILED', {
       message: 'no other node is available to hold the backup',
@@ -148,7 +163,11 @@ class BackupTargets implements Targets {
     const known = this.#recordOf(location, path)
     const recovery = await readRecoveryKey(this.#deps)
     if (known !== undefined && (recovery === null || known.recoveryId === recovery.id)) return known
-    const { keyId, hasOldKeys } = await prepareKeys(withSignal(repository, signal), recovery, known === undefined)
+    const { keyId, hasOldKeys } = await prepareKeys(
+      withSignal(repository, signal),
+      recovery,
+      known === undefined,
+    )
     const record: RepositoryRecord = {
       ...location,
       path,

@@ -153,6 +153,8 @@ export const acceptTunnels =
       const digest = await probeDirectory(directory)
       return pipe => void duplexOf(pipe).resume().end(digest)
     }
-    const server = createHttpServer((incoming, response) => void serveRepository(directory, incoming, response))
+    const server = createHttpServer(
+      (incoming, response) => void serveRepository(directory, incoming, response),
+    )
     return pipe => void server.emit('connection', duplexOf(pipe))
   }
