@@ -152,6 +152,21 @@ export { isStallTimeout, stallTimeoutMsOf } from './rules/pods/stalled-node.ts'
 export { formatStopped, KEEP_PODS_MS, podsKeptMsOf } from './rules/pods/stopped-node.ts'
 export { isPastNotice, NOTICE_MS_MAX } from './rules/pods/termination-notice.ts'
 export { isSuspended, type NextTime, nextRunMs } from './rules/schedule/steps.ts'
+export { findWriters, writtenUntilMs } from './rules/volumes/fencing.ts'
+export {
+  findReplicatedGroups,
+  findVolumeGroup,
+  findVolumeGroups,
+  groupCopyOf,
+  type VolumeGroup,
+} from './rules/volumes/groups.ts'
+export {
+  findVolumeUsers,
+  managedVolumes,
+  type VolumeObject,
+  volumeRefOf,
+  volumeStatusOf,
+} from './rules/volumes/status.ts'
 export { progressOf as progressOfBatch } from './rules/workloads/batch-progress.ts'
 export { hasLiveConfigs, usersOfConfig } from './rules/workloads/config-users.ts'
 export {
@@ -175,6 +190,7 @@ export {
   SEPARATE_NETWORKS_LABEL,
 } from './rules/workloads/pod-networks.ts'
 export { isOverdue, versionBefore } from './rules/workloads/rollout.ts'
+export { COPY_EVERY_MS_DEFAULT, isPlainVolume, isReplicated } from './rules/workloads/volume-policies.ts'
 export {
   hasSlotVolumes,
   isAnonymousVolume,
@@ -264,6 +280,7 @@ export {
   slotKey,
   takeChanges,
 } from './state/tables.ts'
+export type * from './state/volume-commands.ts'
 export { isHostAddress } from './validate/formats.ts'
 export {
   type HealthTimes,

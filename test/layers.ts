@@ -29,7 +29,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'index.ts',
   ],
   'scheduler/model/': ['workload-parts/', '*'],
-  'scheduler/rules/': ['workloads/', 'nodes/', 'network/', 'pods/', 'slots/', 'schedule/'],
+  'scheduler/rules/': ['workloads/', 'nodes/', 'network/', 'pods/', 'volumes/', 'slots/', 'schedule/'],
   'scheduler/services/': ['*', 'policy/', 'proxies/', 'sites/'],
   'scheduler/apply/': [
     '*',
@@ -37,6 +37,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'network/',
     'cluster/',
     'workloads/',
+    'volumes/',
     'objects/',
     'plan/',
     'apply.ts',

@@ -48,6 +48,17 @@ const SENDERS = {
   'workload/Remove': 'member',
   'object/Put': 'member',
   'object/Remove': 'member',
+  'volume/SetStandbys': 'leader',
+  'volume/Alert': 'leader',
+  'volume/ReportCopy': 'subject',
+  'volume/Promote': 'member',
+  'volume/Revert': 'leader',
+  'volume/Restore': 'member',
+  'volume/Activated': 'subject',
+  'volume/Move': 'member',
+  'volume/ReportMove': 'subject',
+  'volume/BackedUp': 'member',
+  'volume/ReportAside': 'member',
   'workload/Rename': 'member',
   'workload/Use': 'member',
   'pod/Remove': 'member',
@@ -127,6 +138,7 @@ export const mayPropose = (from: PeerId, { command, by }: Pick<Request, 'command
   if (by !== undefined && by.node !== from) return false
   if (command.type === 'node/Drain' && command.ailing !== undefined) return false
   if (command.type === 'node/Activate' && command.recovered !== undefined) return false
+  if (command.type === 'volume/Promote' && command.isAutomatic !== undefined) return false
   if (command.type === 'cluster/Upgrade' && command.protocol > PROTOCOL) return false
   if (command.type === 'group/Apply')
     return (
@@ -147,7 +159,7 @@ const subjectOf = (command: Command): string | null => {
     return isRecord(command.node) ? command.node.id : null
   if (command.type === 'node/Stop') return command.id
   if (command.type === 'pod/Report' || command.type === 'audit/Note') return command.node
-  return null
+  return command.type.startsWith('volume/') && 'node' in command ? String(command.node) : null
 }
 
 /** 128 random bits as hex, unique among all requests of a cluster. */

@@ -3,6 +3,7 @@
  * give equal states on all nodes. Each command is validated before it changes any row, and its outcome is stored so
  * that retries are idempotent. Scheduling happens elsewhere: this code only checks and applies the leader's plans.
  */
+
 import assert from 'node:assert'
 import type { Command, Outcome, Refusal, Request } from '../state/commands.ts'
 import type { State } from '../state/state.ts'
@@ -42,6 +43,11 @@ import { putObject } from './objects/objects.ts'
 import { applyPlan } from './plan/plan.ts'
 import { markStatus } from './status.ts'
 import { type ApplyContext, refuse } from './step.ts'
+import { promoteVolumes, reportActivation, restoreVolumes, revertPromotion } from './volumes/activation.ts'
+import { moveVolumes, reportMove } from './volumes/moves.ts'
+import { applyWorkloadWithPolicies } from './volumes/policies.ts'
+import { reportAside, reportBackup, setAlerts } from './volumes/records.ts'
+import { reportCopy, setStandbys } from './volumes/standbys.ts'
 import { removePod } from './workloads/pods.ts'
 import { removeObject, removeWorkload } from './workloads/remove.ts'
 import { renameWorkload } from './workloads/rename.ts'
@@ -50,7 +56,6 @@ import { steerRollout } from './workloads/rollouts.ts'
 import { followRuns } from './workloads/run-results.ts'
 import { runWorkload } from './workloads/runs.ts'
 import {
-  applyWorkload,
   autoscaleWorkload,
   restartWorkload,
   rollBackWorkload,
@@ -175,7 +180,7 @@ const dispatch = (tables: Tables, { command, requestId }: Request, step: ApplyCo
     case 'node/Leave':
       return leaveNode(tables, command, step)
     case 'workload/Apply':
-      return applyWorkload(tables, command, step)
+      return applyWorkloadWithPolicies(tables, command, step)
     case 'workload/Scale':
       return scaleWorkload(tables, command, step)
     case 'workload/Autoscale':
@@ -202,6 +207,28 @@ const dispatch = (tables: Tables, { command, requestId }: Request, step: ApplyCo
       return putObject(tables, command, step)
     case 'object/Remove':
       return removeObject(tables, command, step)
+    case 'volume/SetStandbys':
+      return setStandbys(tables, command)
+    case 'volume/Alert':
+      return setAlerts(tables, command)
+    case 'volume/ReportCopy':
+      return reportCopy(tables, command, step)
+    case 'volume/Promote':
+      return promoteVolumes(tables, command, step)
+    case 'volume/Revert':
+      return revertPromotion(tables, command, step)
+    case 'volume/Restore':
+      return restoreVolumes(tables, command, step)
+    case 'volume/Activated':
+      return reportActivation(tables, command)
+    case 'volume/Move':
+      return moveVolumes(tables, command, step)
+    case 'volume/ReportMove':
+      return reportMove(tables, command, step)
+    case 'volume/BackedUp':
+      return reportBackup(tables, command, step)
+    case 'volume/ReportAside':
+      return reportAside(tables, command, step)
     case 'plan/Apply':
       return applyPlan(tables, command, step)
     case 'pod/Report':

@@ -74,12 +74,15 @@ export const newPartOf = (command: Proposal): NewPart | null => {
 const partOfProtocol5 = ({ type, recovered, spec, commands = [] }: Proposal): string | null => {
   if (type === 'cluster/SetStallTimeout') return 'the stall timeout'
   if (type === 'node/SetStalled') return 'stalled nodes'
+  if (type.startsWith('volume/')) return 'backups, standby copies and live moves of volumes'
   if (recovered) return 'the automatic end of a drain'
   for (const command of commands) {
     const what = partOfProtocol5(command)
     if (what !== null) return what
   }
   if (spec === undefined) return null
+  if ('volumePolicies' in spec || ('policy' in spec && 'type' in spec && spec.type === 'volume'))
+    return 'backups and standby copies of volumes'
   const { sites = [] } = spec as Partial<WorkloadSpec>
   if (sites.some(site => site.rules ?? site.trustedProxies)) return 'rules of sites'
   if (sites.some(site => site.pathPattern ?? site.isStringPrefix)) return 'path patterns of sites'

@@ -109,6 +109,11 @@ export type Node = {
    */
   readonly silentMs?: number
   /**
+   * For a dead node with replicated volumes: when it last had contact with a leader. It bounds the writes that a
+   * promotion loses, and is never used for fencing. Defaults to `stateChangedAtMs`.
+   */
+  readonly heardAtMs?: number
+  /**
    * Disk pressure or failure, which keeps new pods off the node. The node reports it through gossip, and the leader
    * writes it. Absent if the disks are fine.
    */

@@ -6,7 +6,7 @@ import type { Labels, Meta } from './meta.ts'
 import type { Policy } from './policy.ts'
 import type { AssignedService, Service } from './service.ts'
 import type { ServedSite } from './site.ts'
-import type { Volume } from './volume.ts'
+import type { Volume, VolumeStatus } from './volume.ts'
 
 /**
  * A generic object, such as a network, an RBAC role or a disruption budget. Its content is in its manifest. The
@@ -85,4 +85,6 @@ export type ClusterObject = Meta & {
   readonly isRemoved?: true
   /** For a service: the virtual IP address and node ports that `apply` allocated. Absent if it allocated neither. */
   readonly assigned?: AssignedService
+  /** For a volume: its standbys, backups and activations. Absent if it never had any. */
+  readonly status?: VolumeStatus
 }

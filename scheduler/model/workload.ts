@@ -9,6 +9,7 @@ import type { PlacePolicy } from './placement.ts'
 import type { PodNetwork, PodTemplate } from './pod.ts'
 import type { AssignedService, ServiceSpec } from './service.ts'
 import type { Site } from './site.ts'
+import type { DeclaredVolumePolicy } from './volume.ts'
 import type { Autoscale, Autoscaled } from './workload-parts/autoscale.ts'
 import type { BatchStatus } from './workload-parts/batch.ts'
 import type { Rollout } from './workload-parts/rollout.ts'
@@ -146,6 +147,11 @@ export type WorkloadSpec = {
   readonly priority?: number
   /** If absent, pods are replaced as soon as their node is declared dead, and keep running on a partitioned node. */
   readonly unreachable?: UnreachablePolicy
+  /**
+   * Backups and standby copies of the mounted volumes, which `apply` copies to the volumes. They are not part of the
+   * pod template, so a new schedule replaces no pods.
+   */
+  readonly volumePolicies?: readonly DeclaredVolumePolicy[]
   /**
    * The workload is deleted this long after it finishes. A batch or a workload with `keepContainers` finishes when its
    * pods exit, and any other workload when it is stopped. If absent, it is never deleted.

@@ -5,7 +5,7 @@
 import { isEnded } from '../model/lifecycle.ts'
 import type { NodeId } from '../model/node.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
-import { nodesOfVolume, ownVolumes } from '../rules/workloads/volumes.ts'
+import { awaitsActivation, nodesOfVolume, ownVolumes } from '../rules/workloads/volumes.ts'
 import type { State } from '../state/state.ts'
 import type { Check } from './check.ts'
 import type { NodeColumns } from './columns.ts'
@@ -34,9 +34,10 @@ export class VolumeBindings {
     if (first === undefined) return null
     const { nodes } = this.#columns
     const where = first.nodes.map(id => this.#nameOf(id)).join(' and ')
+    const isPending = held.some(({ volume }) => awaitsActivation(this.#state, volume))
     return {
       isStatic: false,
-      fits: row => held.every(({ nodes: ids }) => ids.every(id => id === nodes[row]!.id)),
+      fits: row => !isPending && held.every(({ nodes: ids }) => ids.every(id => id === nodes[row]!.id)),
       phrase: () => {
         const what = `its volume ${first.volume}, which is on ${where}`
         return [`lacks ${what}`, `lack ${what}`]

@@ -2,9 +2,11 @@
  * The cache that makes planning incremental. The leader keeps it between plans, so that the cost of a plan depends only
  * on what has changed. It holds the node table and the set of idle workloads. Plans are the same without it.
  */
+
 import { type Balance, ScanCursor } from '../balance/balance.ts'
 import { UnsettledPods } from '../balance/unsettled-pods.ts'
 import type { NodeId } from '../model/node.ts'
+import type { ClusterObject } from '../model/object.ts'
 import type { Workload } from '../model/workload.ts'
 import { NodeTable } from '../place/rows/node-table.ts'
 import { PodCounts } from '../place/rows/pod-counts.ts'
@@ -182,7 +184,7 @@ export class PlanMemory {
       this.#backlogs.delete(name)
       if (after === null || !this.#needs.get(name)?.follow(before, after)) this.#forget(name)
     }
-    if (table === 'object' && (after ?? before)!.spec.type === 'volume')
+    if (table === 'object' && (after ?? before)!.spec.type === 'volume' && affectsPlans(before, after))
       this.#wakeAll(({ spec }) => hasVolumes(spec))
   }
 
@@ -212,6 +214,10 @@ const watchesOthers = ({ spec, stopped }: Workload): boolean =>
   spec.dependsOn !== undefined ||
   spec.dependsOnSuccess !== undefined ||
   spec.stopsWith !== undefined
+
+/** Standbys report a copy every few seconds, which must not invalidate all workloads with volumes. */
+const affectsPlans = (before: ClusterObject | null, after: ClusterObject | null): boolean =>
+  before?.spec !== after?.spec || before?.status?.pending !== after?.status?.pending
 
 const changedNodes = (changes: readonly RowChange[]): ReadonlySet<NodeId> =>
   new Set(changes.filter(change => change.table === 'node').map(({ before, after }) => (after ?? before)!.id))

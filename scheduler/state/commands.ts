@@ -15,6 +15,7 @@ import type { WorkloadSpec } from '../model/workload.ts'
 import type { RolloutAction } from '../model/workload-parts/rollout.ts'
 import type { NodeRegistration, PodReport } from './node-reports.ts'
 import type { Plan } from './plan-changes.ts'
+import type { VolumeCommand } from './volume-commands.ts'
 
 /**
  * A client's original document. It replaces the document that the row holds for the same dialect (compatibility API).
@@ -119,6 +120,8 @@ type SingleCommand = { readonly atMs: number } & (
       readonly reason: string
       /** If set, this failure counts towards the node's flap detection (rules/nodes/probation.ts). */
       readonly counted?: true
+      /** Since protocol 5: `Node.heardAtMs`. */
+      readonly heardAtMs?: number
     }
   /**
    * Fencing, sent by the leader: a node that is dead or has left has been unreachable for at least `silentMs` on a
@@ -223,6 +226,7 @@ type SingleCommand = { readonly atMs: number } & (
       readonly checkIndex: number | null
       readonly whenUnused?: true
     }
+  | VolumeCommand
   | { readonly type: 'plan/Apply'; readonly plan: Plan }
   | { readonly type: 'pod/Report'; readonly node: NodeId; readonly reports: readonly PodReport[] }
   /** Sent by the node that observed the audit events. It carries at most NOTES_MAX notes. */

@@ -2,11 +2,13 @@
 
 import type { ObjectSpec } from '../model/object.ts'
 import { canonicalText } from '../primitives/canonical.ts'
+import { isPlainVolume } from '../rules/workloads/volume-policies.ts'
 import { checkLabels, checkName } from './names.ts'
 import { checkNumber, type Problem, type Report } from './report.ts'
 import { checkService } from './service.ts'
 import { checkShare } from './share.ts'
 import { checkServedSites } from './sites.ts'
+import { checkVolumePolicy } from './volume-policy.ts'
 
 /** The maximum length as JSON. Kubernetes and Docker accept 1 MiB of content, which grows by a third in base64. */
 const OBJECT_LENGTH_MAX = 1.5 * 1024 * 1024
@@ -46,6 +48,10 @@ export const validateObject = (spec: ObjectSpec): readonly Problem[] => {
       if (spec.movingTo !== undefined && (spec.node === null || spec.node === spec.movingTo || spec.shared))
         report('movingTo', 'only a volume that one other node has can be copied')
       if (spec.bytes !== undefined) checkNumber(report, 'bytes', spec.bytes, 1, Number.MAX_SAFE_INTEGER)
+      if (spec.policy === undefined) break
+      if (!isPlainVolume(spec))
+        report('policy', 'a volume that is shared or has mount options can have neither backups nor replicas')
+      checkVolumePolicy(report, 'policy', spec.policy)
       break
     case 'config':
       for (const [key, value] of Object.entries(spec.data)) {

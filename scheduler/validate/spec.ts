@@ -15,6 +15,7 @@ import { checkNetworks } from './pod-settings.ts'
 import { checkNumber, type Problem, type Report, Seen } from './report.ts'
 import { checkServing } from './service.ts'
 import { checkSites } from './sites.ts'
+import { checkVolumePolicies } from './volume-policy.ts'
 
 const PROBLEMS_MAX = 50
 const DEPENDENCIES_MAX = 100
@@ -53,6 +54,7 @@ export const validateSpec = (spec: WorkloadSpec): readonly Problem[] => {
   checkDependencies(report, spec, 'dependsOnOptional')
   checkDependencies(report, spec, 'stopsWith')
   checkVolumeNames(report, spec)
+  checkVolumePolicies(report, spec)
   checkAllowed(report, spec)
   checkServing(report, spec)
   checkSites(report, spec)

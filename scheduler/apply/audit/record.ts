@@ -23,6 +23,14 @@ const INTERNAL_COMMANDS: ReadonlySet<Command['type']> = new Set([
   'cluster/TrackMachines',
   'workload/Use',
   'workload/Autoscale',
+  'volume/SetStandbys',
+  'volume/Alert',
+  'volume/ReportCopy',
+  'volume/Revert',
+  'volume/Activated',
+  'volume/ReportMove',
+  'volume/BackedUp',
+  'volume/ReportAside',
 ])
 
 /** Records one command and its outcome. `tables` already contains the command's changes. */
@@ -143,6 +151,15 @@ const summarize = (tables: Tables, command: Command): readonly [target: string, 
       return [objectKey(command.spec), '']
     case 'object/Remove':
       return [command.key, '']
+    case 'volume/Promote':
+      return [volumesOf(command), `the copy on node ${nodeName(tables, command.to)}`]
+    case 'volume/Restore':
+      return [volumesOf(command), `on node ${nodeName(tables, command.node)}`]
+    case 'volume/Move':
+      return [
+        volumesOf(command),
+        command.to === null ? 'cancelled' : `to node ${nodeName(tables, command.to)}`,
+      ]
     case 'workload/Stop':
     case 'workload/Restart':
     case 'workload/Remove':
@@ -151,6 +168,9 @@ const summarize = (tables: Tables, command: Command): readonly [target: string, 
       return ['', '']
   }
 }
+
+const volumesOf = ({ volumes }: { readonly volumes: readonly { readonly name: string }[] }): string =>
+  volumes.map(({ name }) => `volume/${name}`).join(', ')
 
 const nodeName = (tables: Tables, id: string): string => tables.nodes.get(id as NodeId)?.name ?? cut(id)
 

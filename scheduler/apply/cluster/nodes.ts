@@ -4,6 +4,7 @@ import type { Token } from '../../model/access.ts'
 import type { Labels } from '../../model/meta.ts'
 import type { Node, NodeId, NodeState } from '../../model/node.ts'
 import { isSame } from '../../primitives/canonical.ts'
+import { without } from '../../primitives/without.ts'
 import { lossesAfter } from '../../rules/nodes/probation.ts'
 import { KEEP_PODS_MS_MAX } from '../../rules/pods/stopped-node.ts'
 import { isPastNotice } from '../../rules/pods/termination-notice.ts'
@@ -128,7 +129,7 @@ const markHasLog = (tables: Tables, id: NodeId): void => {
   if (node.hasLog !== true) tables.nodes.set(id, { ...node, hasLog: true })
 }
 
-const running = ({ stopped: _stopped, stalled: _stalled, silentMs: _silentMs, ...node }: Node): Node => node
+const running = (node: Node): Node => without(node, ['stopped', 'stalled', 'silentMs', 'heardAtMs'])
 
 /**
  * Clears an expired termination notice. A daemon that registers after the announced time proves that its machine still
@@ -204,7 +205,7 @@ export const setStalled = (
 
 export const setNodeState = (
   tables: Tables,
-  { id, state, counted }: SetState,
+  { id, state, counted, heardAtMs }: SetState,
   step: ApplyContext,
 ): Refusal | null => {
   const found = findNode(tables, id)
@@ -215,7 +216,8 @@ export const setNodeState = (
   // gracefully stopped node has not failed.
   const isLoss = counted === true && state === 'dead' && node.hasLog === true && node.stopped === undefined
   const losses = isLoss ? { losses: lossesAfter(node, step.atMs) } : {}
-  setState(tables, { ...(state === 'alive' ? running(node) : node), ...losses }, state, step)
+  const heard = state === 'dead' && heardAtMs !== undefined ? { heardAtMs } : {}
+  setState(tables, { ...(state === 'alive' ? running(node) : node), ...losses, ...heard }, state, step)
   return null
 }
 

@@ -4,6 +4,7 @@ import type { Config } from '../../model/config.ts'
 import type { ClusterObject, ObjectSpec } from '../../model/object.ts'
 import { objectKey } from '../../model/object-key.ts'
 import { isDormant } from '../../model/slots.ts'
+import { VOLUME_KIND } from '../../objects/kinds.ts'
 import { isSame } from '../../primitives/canonical.ts'
 import { pastSpecs, workloadsWithKeys } from '../../rules/workloads/config-users.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
@@ -12,6 +13,8 @@ import { validateObject } from '../../validate/object.ts'
 import { checkLock, checkManifest, checkOwner, createdMeta, documentsAfter, modifiedMeta } from '../meta.ts'
 import { assignObject } from '../network/assign.ts'
 import { type ApplyContext, refuse, refuseInvalid } from '../step.ts'
+import { afterVolumeWrite, checkVolumeWrite } from '../volumes/client-writes.ts'
+import { replaceUnleasedPods } from '../volumes/policies.ts'
 import { replacePods } from '../workloads/workloads.ts'
 import { versionsAfter } from './config-versions.ts'
 import { checkBinding, keepBinding } from './volumes.ts'
@@ -29,6 +32,7 @@ export const putObject = (tables: Tables, command: Put, step: ApplyContext): Ref
     checkLock(tables, key, before, checkIndex) ??
     checkSpec(tables, spec, before) ??
     checkBinding(tables, spec) ??
+    checkVolumeWrite(tables, spec, before) ??
     checkManifest(manifest) ??
     checkOwner(tables, key, command.owner)
   if (refusal) return refusal
@@ -39,7 +43,9 @@ export const putObject = (tables: Tables, command: Put, step: ApplyContext): Ref
   const meta = before
     ? { ...unassigned(before), ...modifiedMeta(tables, before, step) }
     : createdMeta(tables, step)
-  tables.objects.set(key, { ...meta, ...desired, ...versionsAfter(before, spec, step), ...service })
+  const row = { ...meta, ...desired, ...versionsAfter(before, spec, step), ...service }
+  tables.objects.set(key, afterVolumeWrite(before, row, step))
+  if (VOLUME_KIND.is(row)) replaceUnleasedPods(tables, VOLUME_KIND.is(before) ? before : undefined, row, step)
   if (spec.type === 'config') replaceUsers(tables, { before: previous, spec }, command, step)
   return null
 }

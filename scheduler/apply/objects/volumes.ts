@@ -1,11 +1,16 @@
 /** Volume objects: `apply` creates them on demand for pods, and binds each to the node that holds its data. */
+
 import type { ClusterObject, ObjectSpec } from '../../model/object.ts'
 import type { Pod } from '../../model/pod.ts'
+import { VOLUME_KIND } from '../../objects/kinds.ts'
+import type { VolumeObject } from '../../rules/volumes/status.ts'
+import { declaredPolicyOf, isPlainVolume } from '../../rules/workloads/volume-policies.ts'
 import { isAnonymousVolume, volumeKey } from '../../rules/workloads/volumes.ts'
 import type { Refusal } from '../../state/commands.ts'
 import type { Tables } from '../../state/tables.ts'
 import { createdMeta } from '../meta.ts'
 import { type ApplyContext, refuse } from '../step.ts'
+import { withSchedule } from '../volumes/policies.ts'
 
 /**
  * Binds the volumes of the pods that a plan has just started. Objects are created in name order, which is their order
@@ -28,15 +33,19 @@ const ownerOf = (tables: Tables, name: string, { workload }: Pod): Pick<ClusterO
 const bind = (tables: Tables, name: string, user: Pod, step: ApplyContext): void => {
   const { node } = user
   const key = volumeKey(name)
-  const object = tables.objects.get(key)
-  if (object === undefined)
-    tables.objects.set(key, {
-      ...createdMeta(tables, step),
-      ...ownerOf(tables, name, user),
-      spec: { type: 'volume', name, node },
-    })
-  else if (object.spec.type === 'volume' && object.spec.node === null)
-    tables.objects.set(key, { ...object, spec: { ...object.spec, node } })
+  const before = VOLUME_KIND.get(tables, name)
+  const row: VolumeObject = before ?? {
+    ...createdMeta(tables, step),
+    ...ownerOf(tables, name, user),
+    spec: { type: 'volume', name, node },
+  }
+  const lacksPolicy = row.spec.policy === undefined && isPlainVolume(row.spec)
+  const policy = lacksPolicy
+    ? declaredPolicyOf(tables.workloads.get(user.workload)!.spec, user.slot, name)
+    : undefined
+  if (before !== undefined && before.spec.node !== null && policy === undefined) return
+  const spec = { ...row.spec, node, ...(policy === undefined ? {} : { policy }) }
+  tables.objects.set(key, withSchedule(before, { ...row, spec }, step))
 }
 
 /** Keeps a volume's existing node binding when a client writes the volume without a node. */

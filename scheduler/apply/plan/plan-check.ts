@@ -25,7 +25,7 @@ import { mayHoldLease } from '../../rules/pods/lease.ts'
 import { PodTopology } from '../../rules/pods/pod-topology.ts'
 import { canRunAlongside, inGeneration } from '../../rules/pods/replacement.ts'
 import { mayOutliveNode } from '../../rules/pods/stalled-node.ts'
-import { nodesOfVolume, ownVolumes } from '../../rules/workloads/volumes.ts'
+import { awaitsActivation, nodesOfVolume, ownVolumes } from '../../rules/workloads/volumes.ts'
 import type { Refusal } from '../../state/commands.ts'
 import type { Plan, PlanChange } from '../../state/plan-changes.ts'
 import { podsOfNode, podsOfSlot, requestsOnNode, slotKey, type Tables } from '../../state/tables.ts'
@@ -238,6 +238,8 @@ export class PlanCheck {
     if (volumes.length === 0) return null
     this.#volumeNodes ??= this.#volumeUsers()
     for (const name of volumes) {
+      if (awaitsActivation(this.#tables, name))
+        return this.#stale(`volume ${name} is being promoted or restored`, { ...facts, volume: name })
       const others = [...(this.#volumeNodes.get(name) ?? []), ...nodesOfVolume(this.#tables, name)]
       if (others.some(node => node !== pod.node))
         return this.#stale(`volume ${name} is on another node`, { ...facts, volume: name })

@@ -5,8 +5,9 @@ import type { Revision, Workload } from '../../model/workload.ts'
 import { compareText } from '../../primitives/canonical.ts'
 import { resourceRequestsOf } from '../../rules/nodes/capacity.ts'
 import { reusablePodOf } from '../../rules/pods/container-reuse.ts'
-import { leaseOf } from '../../rules/pods/lease.ts'
+import { leaseOf, VOLUME_LEASE } from '../../rules/pods/lease.ts'
 import { inGeneration, revisionOf } from '../../rules/pods/replacement.ts'
+import { hasReplicatedVolume } from '../../rules/workloads/volume-policies.ts'
 import { ownVolumes } from '../../rules/workloads/volumes.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
 import type { PlanChange } from '../../state/plan-changes.ts'
@@ -82,7 +83,7 @@ const start = (tables: Tables, pod: Start['pod'], version: Workload, step: Apply
   const { spec } = version
   const reused = reusablePodOf(tables, version, pod.slot)
   const volumes = ownVolumes(tables, spec, pod.slot)
-  const lease = leaseOf(spec)
+  const lease = leaseOf(spec) ?? (hasReplicatedVolume(tables, spec, pod.slot, volumes) ? VOLUME_LEASE : null)
   const row = {
     ...pod,
     resources: resourceRequestsOf(spec.pod),

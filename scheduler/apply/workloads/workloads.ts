@@ -8,6 +8,7 @@ import { without } from '../../primitives/without.ts'
 import { sameLease } from '../../rules/pods/lease.ts'
 import { dependencyCycle, startsAfter } from '../../rules/workloads/dependencies.ts'
 import { versionBefore, wasAvailable } from '../../rules/workloads/rollout.ts'
+import { policiesAfterRollback } from '../../rules/workloads/volume-policies.ts'
 import { ownVolumes } from '../../rules/workloads/volumes.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
 import { hasLivePod, podsOfWorkload, type Tables } from '../../state/tables.ts'
@@ -133,8 +134,8 @@ const isOwnPod =
     pod.createdIndex > createdIndex
 
 /**
- * Restores a version's spec, except for `count` and `autoscale`. Manifests of dialects that first wrote the workload
- * after that version are retained.
+ * Restores a version's spec, except for `count`, `autoscale` and volume policies. Manifests of dialects that first
+ * wrote the workload after that version are retained.
  */
 export const restore = (
   tables: Tables,
@@ -144,11 +145,12 @@ export const restore = (
   cause: Cause,
 ): Refusal | null => {
   const { name, count, autoscale } = workload.spec
-  const { autoscale: _former, ...earlier } = version.spec
+  const { autoscale: _former, volumePolicies: _declared, ...earlier } = version.spec
   const manifests = { ...workload.manifests, ...version.manifests }
   const documents = Object.keys(manifests).length > 0 ? { manifests } : {}
   // The replica count is not part of a version.
-  const spec = { ...earlier, name, count, ...(autoscale === undefined ? {} : { autoscale }) }
+  const policies = policiesAfterRollback(workload.spec, version.spec)
+  const spec = { ...earlier, ...policies, name, count, ...(autoscale === undefined ? {} : { autoscale }) }
   const desired = { spec, stopped: false, ...documents }
   return changeWorkload(tables, workload, desired, step, cause)
 }

@@ -14,6 +14,12 @@ import { waitsForNode } from '../workloads/volumes.ts'
 /** The default grace period between the stop signal and SIGKILL. */
 export const STOP_GRACE_MS = 10_000
 
+/**
+ * The lease of a pod with a replicated volume, unless its workload sets one. It outlasts a leader election, and is
+ * short enough for a failover within 30 s.
+ */
+export const VOLUME_LEASE: PodLease = { stopAfterMs: 10_000, graceMs: 2_000 }
+
 /** Returns the lease for the workload's pods, or null if the workload needs no fencing. */
 export const leaseOf = ({ unreachable, pod }: Pick<WorkloadSpec, 'unreachable' | 'pod'>): PodLease | null =>
   unreachable?.stopAfterMs === undefined
@@ -101,8 +107,11 @@ export const nextSilenceMs = (
   if (node.state === 'alive') return null
   const { silentMs = 0 } = node
   const needed = pods
-    .filter(pod => !waitsForNode(state, pod))
-    .map(pod => silenceNeededMs(state, pod, node))
+    .flatMap(pod => {
+      if (!waitsForNode(state, pod)) return silenceNeededMs(state, pod, node)
+      // A pod with volumes waits for a promotion or a restore. A user may request one as soon as its lease has expired.
+      return pod.lease === undefined ? [] : [silenceOfEndMs(pod.lease), silenceNeededMs(state, pod, node)]
+    })
     .filter(ms => ms > silentMs && Number.isFinite(ms))
   return needed.length === 0 ? null : Math.min(...needed)
 }

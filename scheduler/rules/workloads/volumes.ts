@@ -99,6 +99,10 @@ export const nodesOfVolume = ({ objects }: Pick<State, 'objects'>, name: string)
   return [spec.node, spec.movingTo].filter(node => node != null)
 }
 
+/** Whether the volume's node has yet to activate a promoted copy or a restored backup. No pod may start until then. */
+export const awaitsActivation = ({ objects }: Pick<State, 'objects'>, name: string): boolean =>
+  objects.get(volumeKey(name))?.status?.pending !== undefined
+
 /**
  * Returns the first volume of the pod that is migrating or has migrated to another node, so that the pod must stop.
  * Null if there is none.

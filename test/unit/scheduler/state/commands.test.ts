@@ -257,6 +257,9 @@ test('each command has the effect and the rejection that the model predicts', ()
   assert.ok(seen.size >= 30, `${seen.size} kinds of outcome were seen`)
 })
 
+const VOLUME = { name: 'data', createdIndex: 1 }
+const volumes = [{ ...VOLUME, owner: id('ash'), epoch: 0 }]
+
 /** One example of each command type. A new type does not compile until it is added here. */
 const examples: Readonly<Record<CommandType, Act>> = {
   'cluster/Init': { type: 'cluster/Init', cluster: CLUSTER, node: nodeFacts('ash') },
@@ -317,6 +320,17 @@ const examples: Readonly<Record<CommandType, Act>> = {
     checkIndex: null,
   },
   'object/Remove': { type: 'object/Remove', key: 'network/front', checkIndex: null },
+  'volume/SetStandbys': { type: 'volume/SetStandbys', volumes, standbys: [] },
+  'volume/Alert': { type: 'volume/Alert', ...VOLUME, isStale: true, isOverdue: false },
+  'volume/ReportCopy': { type: 'volume/ReportCopy', volumes, node: id('birch'), error: 'full' },
+  'volume/Promote': { type: 'volume/Promote', volumes, to: id('birch'), copyId: 'a' },
+  'volume/Revert': { type: 'volume/Revert', volumes },
+  'volume/Restore': { type: 'volume/Restore', volumes, id: 'a', node: id('ash') },
+  'volume/Activated': { type: 'volume/Activated', volumes, node: id('ash') },
+  'volume/Move': { type: 'volume/Move', volumes, to: null },
+  'volume/ReportMove': { type: 'volume/ReportMove', volumes, node: id('birch'), id: 1, step: 'ready' },
+  'volume/BackedUp': { type: 'volume/BackedUp', ...VOLUME, node: id('ash') },
+  'volume/ReportAside': { type: 'volume/ReportAside', ...VOLUME, node: id('ash') },
   'plan/Apply': { type: 'plan/Apply', plan: { basedOnIndex: 0, changes: [] } },
   'pod/Report': { type: 'pod/Report', node: id('ash'), reports: [] },
   'audit/Note': { type: 'audit/Note', node: id('ash'), notes: [] },
