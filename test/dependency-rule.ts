@@ -283,6 +283,8 @@ export const RULES: readonly Rule[] = [
       'node/api/manifests/shell-words.ts',
       'node/api/manifests/network-options.ts',
       'node/api/manifests/tmpfs-options.ts',
+      'node/api/manifests/volume-policy.ts',
+      'node/api/manifests/volume-policy-text.ts',
       'node/api/manifests/nearest.ts',
       'node/ca/endorsement.ts',
       'node/diagnostics/errors.ts',

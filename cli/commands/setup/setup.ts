@@ -78,6 +78,7 @@ const report = async (client: Client, flags: Flags, session: CommandContext): Pr
   if ((await client.nodes()).find(({ name }) => name === node)?.runtime === 'process')
     terminal.note(`! this node runs no containers, only host commands: ${ownName} help engines\n`)
   if (!isFounder) return
+  terminal.note('Volume backups and standby copies need restic and rsync on every node.\n')
   const { joinAddress, token } = await client.createToken({ kind: 'join', uses: FIRST_TOKEN_USES })
   const advertise = flags.has('advertise') ? ' --advertise ITS-ADDRESS' : ''
   const api = flags.text('api')?.startsWith('0.0.0.0:') ? ` --api ${flags.text('api')}` : ''

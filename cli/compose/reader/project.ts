@@ -14,6 +14,7 @@ import { readNetworks } from './networks.ts'
 import { toWorkload } from './service.ts'
 import { joinSharedPods } from './shared-pods.ts'
 import { compact, isTree, type Notes, type Tree, TreeReader } from './values.ts'
+import { withVolumePolicies } from './volume-policies.ts'
 
 export type ProjectConfig = {
   /** The name within the project's namespace. */
@@ -96,7 +97,8 @@ export const toProject = (
   const separate = new Map(
     [...trees].map(([service, value]) => [service, toWorkload(service, value, context, notes)]),
   )
-  const workloads = joinSharedPods(separate, trees, notes)
+  const joined = joinSharedPods(separate, trees, notes)
+  const workloads = withVolumePolicies(joined, { volumes: tree.volumes, names: named.volumes }, notes)
   const builds = active.flatMap(([service, value]) => {
     const build = isTree(value) ? readBuild(service, value, { project: name, sources }, notes) : null
     return build === null ? [] : [[`${name}/${service}`, build] as const]

@@ -32,6 +32,8 @@ services:
 
 volumes:
   data:
+    x-tutti:
+      backup: daily
 
 secrets:
   db-password:

@@ -41,4 +41,8 @@ secrets:
 
 volumes:
   data:
+    x-tutti:
+      backup: daily
   html:
+    x-tutti:
+      backup: daily

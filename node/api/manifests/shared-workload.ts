@@ -77,6 +77,7 @@ const SPEC_RULES = mergeRules({
   'place.tolerations': byValue,
   sites: byFields('host', 'path', 'isExact', 'pathPattern'),
   'sites[].rules': 'atomic',
+  volumePolicies: byFields('volume', 'perSlot'),
   'pod.containers[].envFrom': byValue,
   'pod.containers[].mounts[].source.projected': 'atomic',
   'pod.containers[].mounts': byFields('path'),

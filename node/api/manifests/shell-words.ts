@@ -71,3 +71,16 @@ export const findShellSyntax = (text: string): string | null => {
   }
   return null
 }
+
+const COMMAND_SHOWN_MAX = 200
+
+/**
+ * Splits a command line into arguments. Rejects shell syntax, because no shell runs the command and the process would
+ * receive that syntax as a literal argument.
+ */
+export const splitCommand = (text: string): Words => {
+  const word = findShellSyntax(text)
+  if (word === null) return splitWords(text)
+  const list = `["sh", "-c", ${text.length > COMMAND_SHOWN_MAX ? '"…"' : JSON.stringify(text.trim())}]`
+  return { ok: false, message: `has ${word}, which needs a shell: write ${list}, or put ${word} in quotes` }
+}

@@ -18,6 +18,7 @@ import { filled, type Report } from './manifest/readers.ts'
 import { completeService, completeSleep, withServicePorts } from './manifest/service-fields.ts'
 import { completeSites, withSitePorts } from './manifest/site-fields.ts'
 import { completeChange, completeUpdate, withDefaultOrder } from './manifest/update-fields.ts'
+import { completeVolumePolicies } from './manifest/volume-policy-fields.ts'
 import {
   FIELDS,
   fieldKind,
@@ -222,6 +223,7 @@ const complete = (fields: WorkloadFields, issues: Issue[]): WorkloadSpec => {
     ...omitUndefined({
       networks: fields.networks,
       allowFrom: fields.allowFrom,
+      volumePolicies: completeVolumePolicies(fields.pod.containers, complain),
       sites: filled(completeSites(sites, positions, reached)),
     }),
     ...completeSleep(fields, { service: reached, ports }),

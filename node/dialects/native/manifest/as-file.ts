@@ -5,6 +5,7 @@
 import type { ConstraintOperator, PodTemplate } from '../../../../scheduler/index.ts'
 import { isMap, omitUndefined } from '../../../api/manifests/json.ts'
 import { withRuleFields } from './site-rule-forms.ts'
+import { withPoliciesOnMounts } from './volume-policy-fields.ts'
 import { FIELDS } from './workload-fields.ts'
 
 const MEBIBYTE = 2 ** 20
@@ -56,7 +57,7 @@ export const GIVEN: ReadonlySet<string> = new Set<keyof PodTemplate>(['mayReachN
  * Converts spec fields to the names and units of a file. Drops the fields that the API sets, and `x-` extension fields.
  * Everything else passes through unvalidated.
  */
-export const asFile = (value: unknown): unknown => convert(value, '')
+export const asFile = (value: unknown): unknown => convert(withPoliciesOnMounts(value), '')
 
 const convert = (value: unknown, pattern: string): unknown => {
   if (Array.isArray(value)) return value.map(item => convert(item, `${pattern}.*`))

@@ -1,6 +1,7 @@
 /** Diffs two specs of a workload: one line per changed field, named as in a workload file. */
 import { isSame, type WorkloadSpec } from '../../../../scheduler/index.ts'
 import { asFile } from './as-file.ts'
+import { withPoliciesOnMounts } from './volume-policy-fields.ts'
 
 type Limits = { readonly lines: number; readonly valueLength: number }
 const SUMMARY: Limits = { lines: 12, valueLength: 60 }
@@ -20,7 +21,7 @@ export const changesOf = (
   after: WorkloadSpec,
   limits: Limits = SUMMARY,
 ): readonly string[] => {
-  const [from, to] = differing(before, after)
+  const [from, to] = differing(withPoliciesOnMounts(before) as Fields, withPoliciesOnMounts(after) as Fields)
   const lines = [...changes({ before: asFile(from), after: asFile(to), path: '' }, limits)]
   const more = lines.length - limits.lines
   return more > 0 ? [...lines.slice(0, limits.lines), `and ${more} more`] : lines

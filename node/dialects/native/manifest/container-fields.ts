@@ -269,7 +269,9 @@ export const completeContainers = (
       const fields = container.hooks?.[name]
       return fields && accept(`hooks.${name}`, completeHook(fields, ports))
     }
-    const mounts = [...(container.mounts ?? []), ...(container.volumes ?? [])]
+    const mounts = [...(container.mounts ?? []), ...(container.volumes ?? [])].map(
+      ({ policy: _, ...each }) => each,
+    )
     if (mounts.length > MOUNTS_MAX)
       report([at, 'mounts'], { message: `must have at most ${MOUNTS_MAX} items` })
     return {

@@ -3,11 +3,13 @@
  * spec nests them in `source`.
  */
 import * as z from 'zod'
-import type { EnvSource, FileSource, Mount, MountSource } from '../../../../scheduler/index.ts'
+import type { EnvSource, FileSource, MountSource } from '../../../../scheduler/index.ts'
 import { parseMount } from '../../../api/manifests/docker-flags.ts'
 import { omitUndefined } from '../../../api/manifests/json.ts'
 import { parseMemory } from '../../../api/manifests/quantities.ts'
+import { POLICY_FIELDS, parseVolumePolicy } from '../../../api/manifests/volume-policy.ts'
 import { as, flag, loose, matching, namesOf, read, shorthand } from './readers.ts'
+import { type MountWithPolicy, policyShape } from './volume-policy-fields.ts'
 
 const FILES_MAX = 253
 const SOURCES_MAX = 1000
@@ -70,6 +72,7 @@ const mountShape = {
   volume: objectName.optional(),
   /** If true, each pod gets its own volume. */
   perSlot: flag,
+  ...policyShape,
   /** The name of a directory that the containers share. It is removed with the pod. */
   emptyDir: matching(/^[\w.-]{1,63}$/, 'a name of letters, digits and dashes').optional(),
   /** Keeps the `emptyDir` in memory, with this size. */
@@ -95,7 +98,7 @@ type FileFields = z.infer<z.ZodObject<typeof fileSourceShape>>
 
 /** The options that each type of source accepts. */
 const SOURCES = {
-  volume: ['perSlot'],
+  volume: ['perSlot', ...POLICY_FIELDS],
   emptyDir: ['memory', 'options'],
   hostPath: ['create'],
   config: ['kind', 'keys', 'mode', 'user', 'optional'],
@@ -135,14 +138,21 @@ export const mount = z
     shorthand((value): ReturnType<typeof parseMount> => parseMount(value)),
     z.strictObject(mountShape),
   )
-  .transform((fields, context): Mount => {
+  .transform((fields, context): MountWithPolicy => {
     const message = validateSource(fields)
     if (message !== null) {
       context.addIssue({ code: 'custom', message })
       return z.NEVER
     }
     const { path, subPath, readOnly, propagation } = fields
-    return omitUndefined({ path, source: sourceOf(fields), subPath, readOnly, propagation })
+    const parsed = parseVolumePolicy(Object.fromEntries(POLICY_FIELDS.map(name => [name, fields[name]])))
+    if (!parsed.ok) {
+      for (const issue of parsed.issues)
+        context.addIssue({ code: 'custom', path: [...issue.path], message: issue.message })
+      return z.NEVER
+    }
+    const policy = parsed.policy ?? undefined
+    return omitUndefined({ path, source: sourceOf(fields), subPath, readOnly, propagation, policy })
   })
 
 const envFromShape = {

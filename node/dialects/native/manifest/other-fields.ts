@@ -9,6 +9,7 @@ import { FIELDS } from './workload-fields.ts'
 
 /** Spec fields that a file expresses in a different form. */
 export const OTHER_FORMS: Readonly<Record<string, readonly string[]>> = {
+  '': ['volumePolicies'],
   pod: [...GIVEN],
   ...Object.fromEntries(
     ['health', 'readiness', 'startup'].map(name => [

@@ -5,12 +5,11 @@
 
 import * as z from 'zod'
 import { formatValue, type Parsed } from '../../../api/manifests/quantities.ts'
-import { findShellSyntax, splitWords, type Words } from '../../../api/manifests/shell-words.ts'
+import { splitCommand } from '../../../api/manifests/shell-words.ts'
 
 const ARGS_MAX = 512
 const NAMES_MAX = 256
 const TEXT_LENGTH_MAX = 32_768
-const COMMAND_SHOWN_MAX = 200
 
 const NAME = /^[a-z][a-z0-9-]{0,62}$/
 
@@ -116,17 +115,6 @@ export const namesOf = (pattern: RegExp, what: string) =>
       }
     }),
   )
-
-/**
- * Splits a command line into arguments. Rejects shell syntax, because no shell runs the command and the process would
- * receive that syntax as a literal argument.
- */
-const splitCommand = (text: string): Words => {
-  const word = findShellSyntax(text)
-  if (word === null) return splitWords(text)
-  const list = `["sh", "-c", ${text.length > COMMAND_SHOWN_MAX ? '"…"' : JSON.stringify(text.trim())}]`
-  return { ok: false, message: `has ${word}, which needs a shell: write ${list}, or put ${word} in quotes` }
-}
 
 export const command = as(
   'command',

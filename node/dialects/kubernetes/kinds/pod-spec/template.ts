@@ -31,6 +31,7 @@ import { writePodSecurity } from './containers/security.ts'
 import { eachContainer, HANDLERS, PROBES, within } from './defaults.ts'
 import { readPlace, writePlace } from './place/place.ts'
 import type { PodFacts } from './pod-info.ts'
+import { readVolumePolicies, withPolicyAnnotations } from './volumes/policies.ts'
 import { WrittenVolumes } from './volumes/write.ts'
 
 type AccountFields = Pick<PodTemplate, 'serviceAccount' | 'serviceAccountToken'>
@@ -58,7 +59,10 @@ const writeServiceAccount = ({
       }
 
 /** The workload fields that a pod template determines. The controller supplies the others. */
-export type TemplateSpec = Pick<WorkloadSpec, 'pod' | 'place' | 'restart' | 'priority' | 'unreachable'>
+export type TemplateSpec = Pick<
+  WorkloadSpec,
+  'pod' | 'place' | 'restart' | 'priority' | 'unreachable' | 'volumePolicies'
+>
 
 const GRACE_SECONDS = 30
 const BACKOFF = { backoffMs: 500, backoffMsMax: 300_000, attemptsMax: null } as const
@@ -96,6 +100,7 @@ export const readTemplate = (
       ...markOf(annotations),
     },
     ...readPlace(spec),
+    ...readVolumePolicies(spec),
     restart: { policy: POLICIES[spec.text('restartPolicy', '')] ?? 'always', ...BACKOFF },
     ...(priority === 0 ? {} : { priority }),
   }
@@ -193,7 +198,7 @@ export const writeTemplate = (workload: WorkloadSpec): JsonMap => {
       annotations: omitEmpty({ [MARK]: pod.templateMark }),
     }),
     spec: omitEmpty({
-      volumes: volumes.all,
+      volumes: withPolicyAnnotations(volumes.all, workload),
       initContainers: inits.map(container => ({
         ...write(container),
         ...(container.role === 'sidecar' ? { restartPolicy: 'Always' } : {}),

@@ -1,7 +1,8 @@
 /** The StatefulSet kind. */
 
 import { isSame } from '../../../../../../scheduler/index.ts'
-import { type JsonMap, mapOf, omitUnset } from '../../../../../api/manifests/json.ts'
+import { type JsonMap, listOf, mapOf, omitUnset } from '../../../../../api/manifests/json.ts'
+import { withoutPolicyAnnotations } from '../../../../../api/manifests/volume-policy-text.ts'
 import { type Kind, kindNames } from '../../../core/kind.ts'
 import { withSpec } from '../../../core/object.ts'
 import { forbiddenField, problemsIn } from '../../../validation/problems.ts'
@@ -54,8 +55,18 @@ const RULES: Rules = {
   template: longRunning,
 }
 
-const immutablePart = (spec: JsonMap): JsonMap =>
-  Object.fromEntries(Object.entries(spec).filter(([name]) => !MUTABLE.includes(name)))
+/** Unlike in Kubernetes, a claim template's backup and replication annotations can change. */
+const immutableClaim = (claim: JsonMap): JsonMap => {
+  const annotations = withoutPolicyAnnotations(
+    mapOf(claim, 'metadata', 'annotations') as Record<string, string>,
+  )
+  return { ...claim, metadata: { ...mapOf(claim, 'metadata'), annotations } }
+}
+
+const immutablePart = (spec: JsonMap): JsonMap => ({
+  ...Object.fromEntries(Object.entries(spec).filter(([name]) => !MUTABLE.includes(name))),
+  volumeClaimTemplates: listOf(spec.volumeClaimTemplates).map(claim => immutableClaim(mapOf(claim))),
+})
 
 const problemsOf: NonNullable<Kind['problemsOf']> = (document, before) => {
   const spec = mapOf(document, 'spec')

@@ -10,7 +10,7 @@ import { amountAtOnce, parallelismOf, readAmount } from '../amounts.ts'
 import { controllerTranslation, readMinReady, writeMinReady } from '../translation.ts'
 
 const ONE = { count: 1 } as const
-const CLAIM = { volumeClaimTemplate: { spec: { accessModes: ['ReadWriteOnce'] } } }
+const CLAIM_SPEC = { accessModes: ['ReadWriteOnce'] }
 
 const readUpdate = (spec: DocumentReader, current: WorkloadSpec | null): UpdatePolicy => {
   const rolling = spec.map('updateStrategy').map('rollingUpdate')
@@ -39,12 +39,17 @@ const writeUpdate = ({ partition = 0, ...update }: UpdatePolicy): JsonMap =>
  */
 const withClaims = (spec: DocumentReader): DocumentReader => {
   const template = (spec.value('template') ?? {}) as JsonMap
-  const names = spec.maps('volumeClaimTemplates').map(claim => claim.map('metadata').text('name'))
+  const claims = spec.maps('volumeClaimTemplates').map(claim => {
+    const metadata = { annotations: claim.map('metadata').textMap('annotations') }
+    const volumeClaimTemplate = { metadata, spec: CLAIM_SPEC }
+    return { name: claim.map('metadata').text('name'), ephemeral: { volumeClaimTemplate } }
+  })
+  const names = claims.map(({ name }) => name)
   const pod = mapOf(template, 'spec')
   const others = ((pod.volumes ?? []) as readonly JsonMap[]).filter(
     ({ name }) => !names.includes(String(name)),
   )
-  const volumes = [...others, ...names.map(name => ({ name, ephemeral: CLAIM }))]
+  const volumes = [...others, ...claims]
   return new DocumentReader({ ...template, spec: { ...pod, volumes } }, 'spec.template')
 }
 
@@ -56,7 +61,9 @@ const writeClaims = (template: JsonMap): JsonMap => {
   const claims = all.filter(({ ephemeral }) => ephemeral !== undefined)
   return {
     template: { ...template, spec: { ...pod, ...omitEmpty({ volumes: others }) } },
-    volumeClaimTemplates: claims.map(({ name = null }) => ({ metadata: { name } })),
+    volumeClaimTemplates: claims.map(claim => ({
+      metadata: { name: claim.name ?? null, ...mapOf(claim, 'ephemeral', 'volumeClaimTemplate', 'metadata') },
+    })),
   }
 }
 
