@@ -290,7 +290,7 @@ export {
   validateImageHealthLabels,
 } from './validate/image-health.ts'
 export { isTmpfsOption } from './validate/mounts.ts'
-export { LABEL_KEY } from './validate/names.ts'
+export { LABEL_KEY, validateName } from './validate/names.ts'
 export type { Problem } from './validate/report.ts'
 export {
   classifyUnknown,

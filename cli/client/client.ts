@@ -62,6 +62,14 @@ import type { ShareRequest, ShareView } from '../../node/dialects/native/schema/
 import type { SiteShareRequest, SiteView } from '../../node/dialects/native/schema/sites.ts'
 import type { ContainerStatsView, NodeStatsView } from '../../node/dialects/native/schema/stats.ts'
 import type { HistoryView, RolloutRequest } from '../../node/dialects/native/schema/updates.ts'
+import type {
+  CreatedBackupView,
+  RestoredVolumeView,
+  VolumeBackupList,
+  VolumeBackupRequest,
+  VolumeJobLine,
+  VolumeRestoreRequest,
+} from '../../node/dialects/native/schema/volume-backups.ts'
 import type { HttpRequest } from './http.ts'
 import { type ClientOptions, type Query, Requester, searchOf } from './requester.ts'
 
@@ -228,6 +236,26 @@ export class Client {
     name: string,
     request: { readonly to: string; readonly force: boolean },
   ): Promise<WriteResult> => this.#api.write('POST', at`volumes/${name}/move`, request)
+  volumeBackups = (name: string, target: string | null): Promise<VolumeBackupList> =>
+    this.#api.exchange({
+      method: 'GET',
+      path: this.#api.path(at`volumes/${name}/backups`, {
+        target,
+        consistency: this.#api.options.consistency,
+      }),
+    }) as Promise<VolumeBackupList>
+  backUpVolume = (
+    name: string,
+    request: VolumeBackupRequest,
+  ): AsyncGenerator<VolumeJobLine<CreatedBackupView>> =>
+    this.#api.lines(at`volumes/${name}/backups`, {}, request)
+  restoreVolume = (
+    name: string,
+    request: VolumeRestoreRequest,
+  ): AsyncGenerator<VolumeJobLine<RestoredVolumeView>> =>
+    this.#api.lines(at`volumes/${name}/restore`, {}, request)
+  removeVolumeBackup = (name: string, id: string): Promise<WriteResult> =>
+    this.#api.write('DELETE', at`volumes/${name}/backups`, undefined, { id })
   shares = (): Promise<readonly ShareView[]> => this.#api.list('shares')
   setShare = (request: ShareRequest): Promise<WriteResult> => this.#api.write('POST', 'shares', request)
   removeShare = (tenant: string): Promise<WriteResult> => this.#api.write('DELETE', at`shares/${tenant}`)

@@ -72,10 +72,15 @@ export class Requester {
     return itemsOf<Item>(body)
   }
 
-  async *lines<T>(path: string, query: Query): AsyncGenerator<T> {
+  /** With a `body`, the request is a POST. */
+  async *lines<T>(path: string, query: Query, body?: object): AsyncGenerator<T> {
     const { readLines } = await import('./http.ts')
     const { consistency } = this.options
-    const response = await this.send({ method: 'GET', path: this.path(path, { ...query, consistency }) })
+    const response = await this.send(
+      body === undefined
+        ? { method: 'GET', path: this.path(path, { ...query, consistency }) }
+        : { method: 'POST', path: this.path(path, query), body },
+    )
     try {
       yield* readLines(response) as AsyncGenerator<T>
     } finally {

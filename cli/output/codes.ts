@@ -111,6 +111,10 @@ const MEANINGS: Readonly<Record<ErrorCode, Meaning>> = {
     means: 'Files of the backup repository are corrupt or missing.',
     try: 'another backup, or restic check',
   },
+  E_BACKUP_HOOK: {
+    means: "The before or after command of a volume's backup has failed in its pod.",
+    try: "tutti volume backup VOLUME, which shows the command's output",
+  },
   E_BACKUP_FAILED: {
     means: 'restic is missing or has failed, or the backup target is unreachable or denies access.',
     try: 'tutti backup-target ls',

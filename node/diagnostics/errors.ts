@@ -35,6 +35,7 @@ export const ERRORS = {
   E_BACKUP_PASSWORD: { status: 409, exit: 4 },
   E_BACKUP_LOCKED: { status: 409, exit: 4 },
   E_BACKUP_DAMAGED: { status: 500, exit: 1 },
+  E_BACKUP_HOOK: { status: 500, exit: 1 },
   E_BACKUP_FAILED: { status: 500, exit: 1 },
   E_RUNTIME_UNAVAILABLE: { status: 503, exit: 1 },
   E_IMAGE_MISSING: { status: 500, exit: 1 },

@@ -22,7 +22,16 @@ import type { AssembledNode } from './node-parts.ts'
 
 export type ApiParts = Pick<
   ApiDeps,
-  'clock' | 'log' | 'leave' | 'note' | 'loopLagMs' | 'handleVolume' | 'networkProblems' | 'stats' | 'history'
+  | 'clock'
+  | 'log'
+  | 'leave'
+  | 'note'
+  | 'loopLagMs'
+  | 'handleVolume'
+  | 'volumeBackups'
+  | 'networkProblems'
+  | 'stats'
+  | 'history'
 > & {
   readonly transport: Transport
   readonly node: AssembledNode
@@ -68,6 +77,7 @@ const buildDeps = ({ dataDirectory }: NodeConfig, parts: ApiParts): ApiDeps => {
     offers: node.offers,
     vault: node.vault,
     handleVolume: parts.handleVolume ?? null,
+    ...(parts.volumeBackups === undefined ? {} : { volumeBackups: parts.volumeBackups }),
     localLogs: createLogsOf({ runtime, clock, state }),
     stats: parts.stats,
     history: parts.history,

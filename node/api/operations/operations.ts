@@ -22,6 +22,7 @@ import { objectOperations } from './store/objects.ts'
 import { createStore } from './store/store.ts'
 import { tokenOperations } from './tokens.ts'
 import { historyOperations } from './usage/history.ts'
+import { volumeBackupOperations } from './volumes/backups.ts'
 import { volumeOperations } from './volumes/volumes.ts'
 import { workloadOperations } from './workloads.ts'
 
@@ -53,6 +54,7 @@ export const createOperations = (deps: OperationDeps) => {
     stats: statsOperations(deps),
     store: createStore(deps, contents.objects),
     tokens: tokenOperations(deps),
+    volumeBackups: volumeBackupOperations(deps),
   }
 }
 

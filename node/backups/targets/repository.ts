@@ -31,6 +31,8 @@ export type Targets = {
   openForWriting(target: string | undefined, path: string, signal?: AbortSignal): Promise<Repository>
   /** Creates nothing and takes no lock, so it also works on a full or read-only target. */
   openForReading(location: RepositoryLocation, path: string): Promise<Repository>
+  /** Opens an existing repository, to remove snapshots. */
+  openForChanging(location: RepositoryLocation, path: string): Promise<Repository>
   /**
    * Lists where the repository may be: on the live nodes that have it, and in every S3 and SFTP target. In the latter,
    * `run` throws E_NOT_FOUND if it is not there.

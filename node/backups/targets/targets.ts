@@ -75,6 +75,11 @@ class BackupTargets implements Targets {
 
   openForReading: Targets['openForReading'] = (location, path) => this.#open(location, path, true)
 
+  openForChanging: Targets['openForChanging'] = async (location, path) => {
+    this.#checkWritable()
+    return this.#open(location, path, false)
+  }
+
   find: Targets['find'] = path => findLocations(this.#deps, path)
 
   updateKeys: Targets['updateKeys'] = async (location, path) => {

@@ -28,6 +28,7 @@ import { streamRoutes } from './routes/streams.ts'
 import { tokenRoutes } from './routes/tokens.ts'
 import { updateRoutes } from './routes/updates.ts'
 import { usageHistoryRoutes } from './routes/usage-history.ts'
+import { volumeBackupRoutes } from './routes/volume-backups.ts'
 import { volumeRoutes } from './routes/volumes.ts'
 import { workloadFile, workloadRoutes } from './routes/workloads.ts'
 import { sessionRoutes } from './sessions/exec.ts'
@@ -56,6 +57,7 @@ export const nativeDialect = (deps: DialectDeps): Dialect => ({
       ...tokenRoutes(operations),
       ...configRoutes(deps),
       ...volumeRoutes(deps),
+      ...volumeBackupRoutes(deps),
       ...imageRoutes(deps),
       ...serviceRoutes(deps),
       ...shareRoutes(deps),

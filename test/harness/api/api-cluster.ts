@@ -170,6 +170,11 @@ const SAMPLES: { readonly [Route in keyof typeof ACCESS]: Sample } = {
   'GET /volumes': {},
   'POST /volumes': { body: { name: 'data', node: 'ash' } },
   'POST /volumes/:name/move': { path: '/volumes/data/move', body: { to: 'birch' } },
+  // The node has no service for backups.
+  'GET /volumes/:name/backups': { path: '/volumes/data/backups', status: 400 },
+  'POST /volumes/:name/backups': { path: '/volumes/data/backups', body: {}, status: 400 },
+  'DELETE /volumes/:name/backups': { path: '/volumes/data/backups?id=4f2a9c1e', status: 400 },
+  'POST /volumes/:name/restore': { path: '/volumes/data/restore', body: {}, status: 400 },
   'DELETE /volumes/:name': { path: '/volumes/data' },
   'GET /recovery': {},
   'GET /tokens': {},

@@ -15,6 +15,7 @@ import type { AccessEndpoints, ReferenceEndpoints } from './access.ts'
 import type { ClusterEndpoints, NodeEndpoints, RecoveryEndpoints } from './cluster.ts'
 import type { ConfigEndpoints, ServiceEndpoints, StorageEndpoints } from './objects.ts'
 import type { PodEndpoints, SessionEndpoints } from './pods.ts'
+import type { VolumeBackupEndpoints } from './volume-backups.ts'
 import type { WorkloadEndpoints } from './workloads.ts'
 
 export type Endpoints = WorkloadEndpoints &
@@ -23,6 +24,7 @@ export type Endpoints = WorkloadEndpoints &
   ServiceEndpoints &
   ConfigEndpoints &
   StorageEndpoints &
+  VolumeBackupEndpoints &
   NodeEndpoints &
   ClusterEndpoints &
   RecoveryEndpoints &
