@@ -190,7 +190,14 @@ export {
   SEPARATE_NETWORKS_LABEL,
 } from './rules/workloads/pod-networks.ts'
 export { isOverdue, versionBefore } from './rules/workloads/rollout.ts'
-export { COPY_EVERY_MS_DEFAULT, isPlainVolume, isReplicated } from './rules/workloads/volume-policies.ts'
+export {
+  COPY_EVERY_MS_DEFAULT,
+  findDeclaredVolumes,
+  isMounted,
+  isPlainVolume,
+  isReplicated,
+  policiesAfterRollback,
+} from './rules/workloads/volume-policies.ts'
 export {
   hasSlotVolumes,
   isAnonymousVolume,

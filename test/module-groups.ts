@@ -52,6 +52,7 @@ export const API = [
   'node/acme/key-pair.ts',
   'node/acme/settings.ts',
   'node/acme/dns/providers.ts',
+  'node/backups/records.ts',
   'node/ca/cluster-ca.ts',
   'node/chaos/fault.ts',
   'node/ca/session-key.ts',

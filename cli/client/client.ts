@@ -229,7 +229,10 @@ export class Client {
     readonly name: string
     readonly node: string | null
     readonly shared: boolean
+    readonly policy?: object
   }): Promise<WriteResult> => this.#api.write('POST', 'volumes', request)
+  setVolumePolicy = (name: string, policy: object): Promise<WriteResult> =>
+    this.#api.write('POST', at`volumes/${name}/policy`, { policy })
   removeVolume = (name: string, options: { readonly force: boolean }): Promise<WriteResult> =>
     this.#api.write('DELETE', at`volumes/${name}`, undefined, { force: options.force ? 1 : null })
   moveVolume = (

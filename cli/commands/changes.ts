@@ -9,6 +9,7 @@ import { type ArgumentSpec, type Command, type Flags, type OptionSpec, option } 
 import { DEPLOY_TIMEOUT_MS, DETACH_OPTION, report, reportAndWait, type Written } from '../output/report.ts'
 import { nodeName } from '../target.ts'
 import { PROJECT_COMMANDS } from './project/commands.ts'
+import { POLICY_OPTIONS, readPolicyFlags } from './volume/policy-flags.ts'
 
 type Change = {
   readonly argument: Omit<ArgumentSpec, 'count'>
@@ -76,11 +77,18 @@ export const CHANGES: Readonly<Record<string, Command>> = {
     options: [
       option('--on <node>', 'node for the volume and its pods', { completes: 'node' }),
       option('--shared', 'create a directory on each node, so that pods can run anywhere'),
+      ...POLICY_OPTIONS,
     ],
     examples: ['tutti volume create data --on ash', 'tutti volume create cache --shared'],
     apply(client, name, flags) {
       const on = flags.text('on')
-      return client.createVolume({ name, node: on && nodeName(on), shared: flags.is('shared') })
+      const policy = readPolicyFlags(flags)
+      return client.createVolume({
+        name,
+        node: on && nodeName(on),
+        shared: flags.is('shared'),
+        ...(policy && { policy }),
+      })
     },
   }),
   'sites unshare': changeEach({

@@ -1,8 +1,9 @@
-/** `tutti volume ls`: lists volumes with their node, size and users. */
+/** `tutti volume ls`: lists volumes with their node, size, users, last backup and standby copies. */
 import type { VolumeView } from '../../../node/dialects/native/schema/api.ts'
 import { argument } from '../../command.ts'
 import { type Column, listCommand } from '../../output/list.ts'
 import { bytes } from '../../output/time.ts'
+import { formatBackup, formatCopies, formatNotes } from '../../output/volume-protection.ts'
 import { onlyNamed } from '../../target.ts'
 
 const locationOf = ({ node, movingTo, shared }: VolumeView): string => {
@@ -18,8 +19,24 @@ const columns: readonly Column<VolumeView>[] = [
   { title: 'USED BY', cell: volume => volume.users.join(', ') || null, as: 'text' },
 ]
 
+/** Each is shown only if some volume has a value. */
+const PROTECTION_COLUMNS = [
+  { title: 'BACKUP', cell: formatBackup, as: 'text' },
+  { title: 'COPIES', cell: formatCopies, as: 'text' },
+  { title: 'NOTES', cell: formatNotes, as: 'text' },
+] as const
+
+const columnsOf = (volumes: readonly VolumeView[]): readonly Column<VolumeView>[] => [
+  ...columns,
+  ...PROTECTION_COLUMNS.filter(({ cell }) => volumes.some(volume => cell(volume) !== null)),
+]
+
 export const command = listCommand(
   argument('volume', 'show only these volumes', 'any'),
   ['tutti volume ls', 'tutti volume ls -q'],
-  (names, { client }) => ({ ...onlyNamed(names, 'volume', client.volumes), columns, empty: 'no volumes' }),
+  (names, { client }) => ({
+    ...onlyNamed(names, 'volume', client.volumes),
+    columns: columnsOf,
+    empty: 'no volumes',
+  }),
 )

@@ -5,6 +5,7 @@
  */
 import {
   compareText,
+  isMounted,
   isSame,
   type Problem,
   sameTemplate,
@@ -86,7 +87,15 @@ const SPEC_RULES = mergeRules({
 } satisfies Record<UnnamedLists<WorkloadSpec>, MergeRule> & Partial<Record<SpecPath, MergeRule>>)
 
 export const mergeSpecs = (base: WorkloadSpec, ours: WorkloadSpec, theirs: WorkloadSpec): WorkloadSpec =>
-  merge(base as Json, ours as Json, theirs as Json, SPEC_RULES) as WorkloadSpec
+  withoutUnmountedPolicies(merge(base as Json, ours as Json, theirs as Json, SPEC_RULES) as WorkloadSpec)
+
+/** A client that cannot see a volume's policy may remove the volume's mount. */
+const withoutUnmountedPolicies = (spec: WorkloadSpec): WorkloadSpec => {
+  if (spec.volumePolicies === undefined) return spec
+  const { volumePolicies: all, ...others } = spec
+  const volumePolicies = all.filter(declared => isMounted(spec.pod, declared))
+  return volumePolicies.length === 0 ? others : { ...others, volumePolicies }
+}
 
 /** Caches the rendered document per row. Rows are immutable, and one list request may render thousands. */
 const caches = new WeakMap<Translation, WeakMap<Row, Rendered>>()

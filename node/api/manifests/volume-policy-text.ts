@@ -2,11 +2,11 @@
  * A volume's policy as flat strings: the annotations of a Kubernetes claim, and the flags of `tutti volume set`. Both
  * become the fields that `parseVolumePolicy` reads. Pure.
  */
-import type { VolumePolicy } from '../../../scheduler/index.ts'
+import { isSame, type VolumePolicy } from '../../../scheduler/index.ts'
 import { invalid } from '../../diagnostics/errors.ts'
 import { isMap, type Json, type JsonMap } from './json.ts'
 import { nearest } from './nearest.ts'
-import { formatVolumePolicy, parseVolumePolicy } from './volume-policy.ts'
+import { formatVolumePolicy, type ParsedPolicy, parseVolumePolicy } from './volume-policy.ts'
 
 type Strings = Readonly<Record<string, string>>
 
@@ -59,6 +59,13 @@ export const nestPolicyFields = (texts: Readonly<Record<string, string | null>>)
 export const withoutPolicyAnnotations = (annotations: Strings): Strings =>
   Object.fromEntries(Object.entries(annotations).filter(([key]) => !KEYS.includes(key)))
 
+const parseAnnotations = (annotations: Strings): ParsedPolicy => {
+  const texts = Object.entries(ANNOTATIONS).flatMap(([path, key]) =>
+    annotations[key] === undefined ? [] : [[path, annotations[key]] as const],
+  )
+  return parseVolumePolicy(nestPolicyFields(Object.fromEntries(texts)))
+}
+
 /** `where` is the path of the annotations. Throws E_INVALID, also for a misspelt annotation. */
 export const readPolicyAnnotations = (annotations: Strings, where: string): VolumePolicy | null => {
   for (const key of Object.keys(annotations)) {
@@ -70,10 +77,7 @@ export const readPolicyAnnotations = (annotations: Strings, where: string): Volu
         try: 'tutti help volumes',
       })
   }
-  const texts = Object.entries(ANNOTATIONS).flatMap(([path, key]) =>
-    annotations[key] === undefined ? [] : [[path, annotations[key]] as const],
-  )
-  const parsed = parseVolumePolicy(nestPolicyFields(Object.fromEntries(texts)))
+  const parsed = parseAnnotations(annotations)
   if (parsed.ok) return parsed.policy
   const lines = parsed.issues.map(
     ({ path, message }) =>
@@ -101,4 +105,16 @@ export const writePolicyAnnotations = (policy: VolumePolicy): Strings => {
       return value === undefined ? [] : [[key, formatText(value)]]
     }),
   )
+}
+
+/** Returns a claim's metadata with annotations that state `policy`. The client's spelling stays while it is true. */
+export const withPolicyAnnotations = <Metadata extends { readonly annotations?: Strings }>(
+  metadata: Metadata,
+  policy: VolumePolicy | undefined,
+): Omit<Metadata, 'annotations'> & { readonly annotations?: Strings } => {
+  const { annotations: written = {}, ...others } = metadata
+  const parsed = parseAnnotations(written)
+  if (parsed.ok && isSame(parsed.policy, policy ?? null)) return metadata
+  const annotations = { ...withoutPolicyAnnotations(written), ...writePolicyAnnotations(policy ?? {}) }
+  return Object.keys(annotations).length === 0 ? others : { ...others, annotations }
 }

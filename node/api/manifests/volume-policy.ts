@@ -115,7 +115,7 @@ const readKeep = (value: unknown, issues: PolicyIssue[]): Backup['keep'] => {
 }
 
 const readBackup = (value: unknown, issues: PolicyIssue[]): Backup | undefined => {
-  const fields = isMap(value) ? value : { schedule: value }
+  const fields: Fields = isMap(value) ? value : { schedule: value }
   const field = openMap(fields, ['backup'], BACKUP_FIELDS, issues)
   const parsed = parseSchedule(fields.schedule)
   if (!parsed.ok)

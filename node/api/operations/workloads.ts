@@ -5,6 +5,7 @@
 import {
   type Autoscale,
   namespaceOf,
+  policiesAfterRollback,
   type RolloutAction,
   reviewSiteLabels,
   type State,
@@ -57,6 +58,7 @@ import {
   withHostClaims,
 } from './services/site-admission.ts'
 import { checkNeighbours } from './tenancy/neighbours.ts'
+import { checkDeclaredPolicies } from './volumes/policies.ts'
 
 export type WorkloadChange = Written & {
   /** The name, including its namespace. */
@@ -165,6 +167,7 @@ export const workloadOperations = (deps: OperationDeps) => {
     const { spec } = checked(before).apply
     await checkScheduleTimes(before?.spec, spec)
     await checkWorkloadRules(before, spec)
+    await checkDeclaredPolicies(call.caller, gateway.state(), before, spec)
     const digests =
       imageDigests === undefined
         ? await resolveDigests(deps, spec, before?.spec ?? null, gateway.state())
@@ -246,6 +249,7 @@ export const workloadOperations = (deps: OperationDeps) => {
       checkNeighbours(call.caller, state, row, apply.spec)
       checkWorkloadSites(state, row, apply.spec)
       await checkWorkloadRules(row, apply.spec)
+      await checkDeclaredPolicies(call.caller, state, row, apply.spec)
       const change = {
         row,
         spec: withInternalNetworks(state, withinLimits(state, row, apply)),
@@ -296,6 +300,12 @@ export const workloadOperations = (deps: OperationDeps) => {
         checkRollback(call, gateway.state(), row, target.spec)
         checkWorkloadSites(gateway.state(), row, { ...target.spec, name })
         withinLimits(gateway.state(), row, { spec: { ...target.spec, count: row?.spec.count ?? 0 } })
+        const { volumePolicies = [] } = policiesAfterRollback(row!.spec, target.spec)
+        await checkDeclaredPolicies(call.caller, gateway.state(), row, {
+          ...target.spec,
+          name,
+          volumePolicies,
+        })
         await checkImagesExist(deps, row?.spec, target.spec)
       }
       return change(call, { type: 'workload/Rollback', name, version })

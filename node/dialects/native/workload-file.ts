@@ -18,7 +18,7 @@ import { filled, type Report } from './manifest/readers.ts'
 import { completeService, completeSleep, withServicePorts } from './manifest/service-fields.ts'
 import { completeSites, withSitePorts } from './manifest/site-fields.ts'
 import { completeChange, completeUpdate, withDefaultOrder } from './manifest/update-fields.ts'
-import { completeVolumePolicies } from './manifest/volume-policy-fields.ts'
+import { completeVolumePolicies, onMount } from './manifest/volume-policy-fields.ts'
 import {
   FIELDS,
   fieldKind,
@@ -78,7 +78,8 @@ export const parseWorkload = (value: unknown): ParsedWorkload => {
   }
   const issues: Issue[] = []
   const spec = withDefaultOrder(complete(parsed.data, issues), parsed.data.update)
-  if (issues.length === 0) issues.push(...validateSpec(spec).map(issueOfProblem))
+  if (issues.length === 0)
+    issues.push(...validateSpec(spec).map(problem => issueOfProblem(onMount(problem, spec))))
   return issues.length === 0 ? { ok: true, spec } : { ok: false, issues: issues.slice(0, ISSUES_MAX) }
 }
 

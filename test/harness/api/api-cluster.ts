@@ -169,6 +169,7 @@ const SAMPLES: { readonly [Route in keyof typeof ACCESS]: Sample } = {
   'PUT /files/:target': { path: '/files/web?path=/' },
   'GET /volumes': {},
   'POST /volumes': { body: { name: 'data', node: 'ash' } },
+  'POST /volumes/:name/policy': { path: '/volumes/data/policy', body: { policy: { replicas: 1 } } },
   'POST /volumes/:name/move': { path: '/volumes/data/move', body: { to: 'birch' } },
   // The node has no service for backups.
   'GET /volumes/:name/backups': { path: '/volumes/data/backups', status: 400 },

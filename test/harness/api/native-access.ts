@@ -84,6 +84,7 @@ export const ACCESS = {
   'GET /recovery': clusterViewer,
   'GET /volumes': viewer,
   'POST /volumes': operator,
+  'POST /volumes/:name/policy': operator,
   'POST /volumes/:name/move': clusterOperator,
   'GET /volumes/:name/backups': viewer,
   'POST /volumes/:name/backups': operator,

@@ -14,9 +14,13 @@ export const checkScheduleTimes = async (
   { schedule }: WorkloadSpec,
 ): Promise<void> => {
   if (schedule === undefined || isSame(before?.schedule, schedule)) return
-  const problem = validateZone(schedule) ?? (await validateExpression(schedule))
+  const problem = await findScheduleProblem(schedule)
   if (problem !== null) throw invalidField('schedule', problem)
 }
+
+/** Returns a message that begins with the field's path, or null if the schedule is valid. */
+export const findScheduleProblem = async (schedule: Schedule): Promise<string | null> =>
+  validateZone(schedule) ?? (await validateExpression(schedule))
 
 const validateExpression = async (schedule: Schedule): Promise<string | null> => {
   if (!('cron' in schedule || 'interval' in schedule)) return null

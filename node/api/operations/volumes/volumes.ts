@@ -1,17 +1,21 @@
 /** Volume operations: list, create, remove, and move to another node. A volume's files are on one node, its "home". */
 import {
+  isSame,
   type Labels,
   type Manifest,
   type Node,
   type NodeId,
   type State,
   VOLUME_KIND,
+  type VolumePolicy,
+  type VolumeStatus,
   volumeKey,
 } from '../../../../scheduler/index.ts'
 import { conflict, Failure, invalid, messageOf, notFound } from '../../../diagnostics/errors.ts'
 import type { Peer } from '../../../peers/peer.ts'
 import type { PeerReply } from '../../../peers/peer-message.ts'
 import type { VolumeHere, VolumeQuestion } from '../../../peers/volume-message.ts'
+import { type JsonMap, omitUndefined } from '../../manifests/json.ts'
 import { checkCaller, isOwn, ownName } from '../../requests/access.ts'
 import { requireNode } from '../../requests/names.ts'
 import {
@@ -28,6 +32,7 @@ import {
 } from '../operation.ts'
 import { checkMesosVolume, isVolumeHiddenFrom } from '../tenancy/mesos-volumes.ts'
 import { planMove, usersOf, type VolumeSpec } from './move.ts'
+import { checkVolumePolicy, describePolicy, patchPolicy } from './policies.ts'
 
 /** If a node takes longer, its volumes are listed without sizes and paths. */
 const LIST_TIMEOUT_MS = 3_000
@@ -35,6 +40,7 @@ const REMOVE_TIMEOUT_MS = 60_000
 
 export type VolumeRow = {
   readonly spec: VolumeSpec
+  readonly status: VolumeStatus | null
   /** The size on disk. Null if the volume's node has not reported it. */
   readonly bytes: number | null
   /** The unfinished pods that use the volume, such as `web.2`. */
@@ -45,6 +51,8 @@ type NewVolume = Named & {
   /** The node for the volume. Null binds it to the node of its first pod. */
   readonly on: string | null
   readonly isShared: boolean
+  /** The fields of the volume's policy, as in a workload file. */
+  readonly policy?: JsonMap
   readonly labels?: Labels
   /** Mount options, as for Docker's `local` volume driver. */
   readonly options?: Readonly<Record<string, string>>
@@ -56,6 +64,8 @@ type WrittenVolume = Named & {
   readonly bytes: number | null
   readonly labels: Labels
   readonly manifest: Manifest
+  /** Null removes the policy. If absent, it is unchanged. */
+  readonly policy?: VolumePolicy | null
   /** An optimistic lock, used as the command's `checkIndex`. */
   readonly lock: number | null
 }
@@ -118,6 +128,7 @@ export const volumeOperations = (deps: OperationDeps) => {
     const own = volumesOf(state).filter(({ name }) => isVisible(name, caller))
     return own.map(spec => ({
       spec,
+      status: VOLUME_KIND.get(state, spec.name)?.status ?? null,
       bytes: (spec.node === null ? null : found.get(spec.node)?.get(spec.name)?.bytes) ?? null,
       users: usersOf(state, spec.name),
     }))
@@ -145,15 +156,21 @@ export const volumeOperations = (deps: OperationDeps) => {
 
   const write = async (
     call: Call,
-    { name: given, bytes, labels, manifest, lock: checkIndex }: WrittenVolume,
+    { name: given, bytes, labels, manifest, policy: desired, lock: checkIndex }: WrittenVolume,
   ): Promise<Written> => {
     const state = await readForWrite(deps, call)
     const name = writableName(given, call)
     const before = state.objects.get(volumeKey(name))?.spec
-    const { labels: _, ...current } =
-      before?.type === 'volume' ? before : { type: 'volume' as const, name, node: null }
+    const {
+      labels: _,
+      policy: previous,
+      ...current
+    }: VolumeSpec = before?.type === 'volume' ? before : { type: 'volume', name, node: null }
+    const policy = desired === undefined ? previous : (desired ?? undefined)
+    await checkVolumePolicy(call.caller, state, { volume: name, before: previous, after: policy })
     const spec = {
       ...current,
+      ...omitUndefined({ policy }),
       ...(bytes === null ? {} : { bytes }),
       ...(Object.keys(labels).length > 0 ? { labels } : {}),
     }
@@ -163,7 +180,7 @@ export const volumeOperations = (deps: OperationDeps) => {
 
   const create = async (
     call: Call,
-    { name: given, on, isShared, labels = {}, options }: NewVolume,
+    { name: given, on, isShared, labels = {}, policy: fields = {}, options }: NewVolume,
   ): Promise<VolumeChange> => {
     const state = await readForWrite(deps, call)
     const name = writableName(given, call)
@@ -177,8 +194,11 @@ export const volumeOperations = (deps: OperationDeps) => {
     if (options !== undefined && !isOnlyMemory(options))
       checkCaller(call.caller, `create volumes that mount ${options.device}`, HOST_ACCESS)
     if (isShared && node !== null) throw invalid('a shared volume is on every node: leave the node out')
+    const policy = patchPolicy(undefined, fields)
+    await checkVolumePolicy(call.caller, state, { volume: name, before: undefined, after: policy })
     const spec: VolumeSpec = {
       type: 'volume',
+      ...omitUndefined({ policy }),
       name,
       node: node?.id ?? null,
       ...(isShared ? { shared: true } : {}),
@@ -190,6 +210,21 @@ export const volumeOperations = (deps: OperationDeps) => {
       checkIndex: 0,
       message: `volume ${name} created: ${isShared ? 'each node has its own directory' : where}`,
     })
+  }
+
+  const setPolicy = async (
+    call: Call,
+    { name: given, fields }: Named & { readonly fields: JsonMap },
+  ): Promise<VolumeChange> => {
+    const state = await readForWrite(deps, call)
+    const name = writableName(given, call)
+    const { spec, modifiedIndex: checkIndex } = requireVolume(state, name)
+    const { policy: before, ...others } = spec
+    const after = patchPolicy(before, fields)
+    const message = `volume ${name}: ${describePolicy(after)}`
+    if (isSame(before, after)) return { index: state.index, changed: false, message }
+    await checkVolumePolicy(call.caller, state, { volume: name, before, after })
+    return put(call, { ...others, ...omitUndefined({ policy: after }) }, { checkIndex, message })
   }
 
   const remove = async (
@@ -261,6 +296,8 @@ export const volumeOperations = (deps: OperationDeps) => {
     places: operation('list volumes', VIEWER, (call: Call, _: undefined) => listPaths(call)),
     create: operation('create volumes', OPERATOR, create),
     put: operation('change volumes', OPERATOR, write),
+    /** Changes the given fields of a volume's backup and replication policy. */
+    setPolicy: operation('change volumes', OPERATOR, setPolicy),
     /** Binds a volume that no pod has used yet to the given node. Creates the volume if it is missing. */
     settle: operation('create volumes', OPERATOR, settle),
     /** Removes a volume and its files. */

@@ -5,6 +5,7 @@ import type { ImageView } from '../schema/images.ts'
 import type { NameView } from '../schema/names.ts'
 import type { ServiceRequest, ServiceTargetView, ServiceView } from '../schema/services.ts'
 import type { SiteShareRequest, SiteView } from '../schema/sites.ts'
+import type { VolumePolicyRequest } from '../schema/volumes.ts'
 
 /** Service discovery, load balancing and the reverse proxy. */
 export type ServiceEndpoints = {
@@ -75,7 +76,15 @@ export type StorageEndpoints = {
       node?: string
       /** If true, each node has its own copy. */
       shared?: boolean
+      /** Backups and standby copies. */
+      policy?: VolumePolicyRequest
     }
+    json: WriteResult
+  }
+  /** Change the backup schedule and the standby copies of a volume. Fields that are absent stay as they are. */
+  'POST /volumes/:name/policy': {
+    id: 'setVolumePolicy'
+    body: { policy: VolumePolicyRequest }
     json: WriteResult
   }
   /** Start to move a volume to another node. */

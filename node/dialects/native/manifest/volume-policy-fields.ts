@@ -4,7 +4,13 @@
  * fields to editors, and `parseVolumePolicy` converts them.
  */
 import * as z from 'zod'
-import { isSame, type Mount, type VolumePolicy, type WorkloadSpec } from '../../../../scheduler/index.ts'
+import {
+  isSame,
+  type Mount,
+  type Problem,
+  type VolumePolicy,
+  type WorkloadSpec,
+} from '../../../../scheduler/index.ts'
 import { isMap, omitUndefined } from '../../../api/manifests/json.ts'
 import { parseInterval } from '../../../api/manifests/quantities.ts'
 import {
@@ -100,6 +106,19 @@ export const completeVolumePolicies = (
           })
       }
   return filled(entries)
+}
+
+/** Gives a problem in `volumePolicies` the path that its field has in a file. */
+export const onMount = (problem: Problem, { pod, volumePolicies = [] }: WorkloadSpec): Problem => {
+  const [, entry, field = ''] = /^volumePolicies\[(\d+)\](?:\.policy)?(.*?)(?:Ms)?$/.exec(problem.path) ?? []
+  const { volume, perSlot } = volumePolicies[Number(entry)] ?? {}
+  for (const [container, { mounts = [] }] of pod.containers.entries()) {
+    const at = mounts.findIndex(
+      ({ source }) => 'volume' in source && source.volume === volume && source.perSlot === perSlot,
+    )
+    if (at >= 0) return { ...problem, path: `pod.containers[${container}].mounts[${at}]${field}` }
+  }
+  return problem
 }
 
 /**

@@ -13,6 +13,7 @@ import type {
 } from '../../../../scheduler/index.ts'
 import type { ErrorCode } from '../../../diagnostics/errors.ts'
 import type { UpdateView } from './updates.ts'
+import type { VolumeProtectionView } from './volumes.ts'
 
 export type * from './cluster.ts'
 
@@ -164,7 +165,7 @@ export type ApplyRequest = {
   /** Returns the changes and the planned placement without writing anything. */
   readonly dryRun?: boolean
 }
-export type VolumeView = {
+export type VolumeView = VolumeProtectionView & {
   readonly name: string
   /** The node that stores the volume. Null if its first pod has yet to be placed, or each node has its own copy. */
   readonly node: string | null

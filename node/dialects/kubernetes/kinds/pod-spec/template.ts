@@ -31,7 +31,7 @@ import { writePodSecurity } from './containers/security.ts'
 import { eachContainer, HANDLERS, PROBES, within } from './defaults.ts'
 import { readPlace, writePlace } from './place/place.ts'
 import type { PodFacts } from './pod-info.ts'
-import { readVolumePolicies, withPolicyAnnotations } from './volumes/policies.ts'
+import { annotateClaimTemplates, readVolumePolicies } from './volumes/policies.ts'
 import { WrittenVolumes } from './volumes/write.ts'
 
 type AccountFields = Pick<PodTemplate, 'serviceAccount' | 'serviceAccountToken'>
@@ -198,7 +198,7 @@ export const writeTemplate = (workload: WorkloadSpec): JsonMap => {
       annotations: omitEmpty({ [MARK]: pod.templateMark }),
     }),
     spec: omitEmpty({
-      volumes: withPolicyAnnotations(volumes.all, workload),
+      volumes: annotateClaimTemplates(volumes.all, workload),
       initContainers: inits.map(container => ({
         ...write(container),
         ...(container.role === 'sidecar' ? { restartPolicy: 'Always' } : {}),

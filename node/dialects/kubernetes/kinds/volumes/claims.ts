@@ -9,6 +9,7 @@ import {
 } from '../../../../../scheduler/index.ts'
 import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
 import { formatBytes, parseQuantity } from '../../../../api/manifests/kubernetes-quantity.ts'
+import { readPolicyAnnotations, withPolicyAnnotations } from '../../../../api/manifests/volume-policy-text.ts'
 import { OPERATOR, VIEWER } from '../../../../api/operations/operation.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import { messageOf } from '../../../../diagnostics/errors.ts'
@@ -91,6 +92,7 @@ export const claims = (deps: KubernetesDeps): Kind => {
       const { storageClassName, resources } = specOf(document)
       const state = gateway.state()
       const row = findClaim(state, namespace, name)
+      const policy = readPolicyAnnotations(document.metadata.annotations ?? {}, 'metadata.annotations')
       const isKnown =
         storageClassName === BUILT_IN_CLASS || state.objects.has(`storageclasses/${String(storageClassName)}`)
       if (!isDryRun)
@@ -99,6 +101,7 @@ export const claims = (deps: KubernetesDeps): Kind => {
           bytes: parseQuantity(resources?.requests?.storage),
           labels,
           manifest: manifestOf(document),
+          policy,
           lock,
         })
       const missing = `there is no StorageClass ${JSON.stringify(storageClassName)}`
@@ -175,7 +178,7 @@ export const claimObject = (state: State, row: VolumeRow): KubernetesObject => {
   const own = { name: claimNameOf(row), namespace: namespaceOf(name), labels }
   const metadata = withOutput(
     state,
-    namedMetadata(written.metadata ?? {}, own),
+    namedMetadata(withPolicyAnnotations(written.metadata ?? {}, row.spec.policy), own),
     row,
     partOf(NAMES.plural, row),
   )

@@ -30,7 +30,7 @@ export const readVolumePolicies = (spec: DocumentReader): Policies => {
 }
 
 /** Annotates the claim templates among a pod's rendered volumes. */
-export const withPolicyAnnotations = (
+export const annotateClaimTemplates = (
   volumes: readonly JsonMap[],
   { volumePolicies = [] }: Policies,
 ): readonly JsonMap[] =>

@@ -1,0 +1,47 @@
+/** The API types for the backups and standby copies of volumes. */
+import type { VolumePolicy } from '../../../../scheduler/index.ts'
+
+/** A volume's policy, with the fields of a workload file's mount. Null removes a field. */
+export type VolumePolicyRequest = {
+  /** The number of copies, including the live one. */
+  readonly replicas?: number | string | null
+  /** The longest period of writes that an automatic failover may lose, such as `1m`. */
+  readonly maxDataLoss?: string | null
+  /** The time between two standby copies, such as `15s`. */
+  readonly copyEvery?: string | null
+  /**
+   * A schedule such as `daily`, or a map of `schedule`, `timeZone`, `keep`, `target`, `before`, `after`, `container`
+   * and `pause`.
+   */
+  readonly backup?: string | Readonly<Record<string, unknown>> | null
+}
+
+export type VolumeProtectionView = {
+  /** Null if the volume has neither scheduled backups nor standby copies. */
+  readonly policy: VolumePolicy | null
+  /** Null if the volume has neither a schedule nor a backup. */
+  readonly backup: {
+    /** When the last successful backup was made. Null if there is none yet. */
+    readonly at: string | null
+    readonly ageMs: number | null
+    /** Why the last attempt failed. Null if it succeeded. */
+    readonly failure: string | null
+    readonly isOverdue: boolean
+  } | null
+  /** The standby copies. `asOf` and `ageMs` are null until the first copy is complete. */
+  readonly copies: readonly {
+    readonly node: string
+    readonly asOf: string | null
+    readonly ageMs: number | null
+    /** Why the last attempt to update the copy failed. */
+    readonly error: string | null
+  }[]
+  /** Whether the newest standby copy is older than the policy allows. */
+  readonly isStale: boolean
+  /** Why there are fewer standby copies than the policy requires. */
+  readonly standbyProblem: string | null
+  /** A promotion or restore whose files the volume's node has yet to activate. No pod starts until then. */
+  readonly pending: { readonly type: 'promote' | 'restore'; readonly error: string | null } | null
+  /** Diverged files that nodes have set aside. They are never deleted automatically. */
+  readonly setAside: readonly { readonly node: string; readonly label: string; readonly at: string }[]
+}
