@@ -16,6 +16,7 @@ const ENTRIES = [
   'node/network/sites/rules/password-worker.ts',
   'node/runtime/guard/guard-process.ts',
   'node/runtime/process/sockets/socket-worker.ts',
+  'node/volumes/files/capture/patch-worker.ts',
 ]
 /**
  * dockerode imports these packages for ssh connections and image builds. Tutti uses neither, so they become empty

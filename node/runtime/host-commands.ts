@@ -8,7 +8,9 @@ import { join } from 'node:path'
 import { Failure } from '../diagnostics/errors.ts'
 import { podFolderOf } from './host/container-folders.ts'
 import { createPodDirectories } from './host/pod-directories.ts'
+import { assertUnused } from './host/volume-directories.ts'
 import type { RetainedLogs } from './logs/retained-logs.ts'
+import type { VolumeStore, VolumeUsers } from './pod-sandbox.ts'
 import type { ContainerRun, PodKey, Runtime, RuntimeEvent } from './runtime.ts'
 
 type Deps = {
@@ -68,10 +70,14 @@ export const withHostCommands = async ({
   const fromBoth = async <Item>(query: (runtime: Runtime) => Promise<readonly Item[]>): Promise<Item[]> =>
     (await Promise.all([query(engine), opening?.then(query) ?? []])).flat()
 
+  const listVolumeUsers: VolumeUsers['list'] = volumes =>
+    fromBoth(async runtime => (await runtime.volumes?.directories?.users?.list(volumes)) ?? [])
+
   if (await hasLeftovers(directory)) await processes()
 
   return {
     ...engine,
+    ...(engine.volumes === undefined ? {} : { volumes: withUsers(engine.volumes, listVolumeUsers) }),
     prepare: async (run, options) => (await runtimeFor(run)).prepare(run, options),
     start: async run => (await runtimeFor(run)).start(run),
     stop: async (key, graceMs) => (await runtimeOf(key)).stop(key, graceMs),
@@ -110,6 +116,18 @@ export const withHostCommands = async ({
       await (await opening)?.close()
     },
   }
+}
+
+/** Host commands use the engine's volumes without the engine's knowledge. `list` finds them too. */
+const withUsers = (store: VolumeStore, list: VolumeUsers['list']): VolumeStore => {
+  const { directories } = store
+  if (directories?.users === undefined) return store
+  const activate: typeof directories.activate = async (name, label, previous) => {
+    if (!(await directories.sides()).some(side => side.name === name && side.label === label)) return
+    await assertUnused({ list }, name, await directories.live(name))
+    await directories.activate(name, label, previous)
+  }
+  return { ...store, directories: { ...directories, activate, users: { ...directories.users, list } } }
 }
 
 /** Whether an earlier daemon left pods of the process runtime behind. */

@@ -69,12 +69,39 @@ export type VolumeHere = {
 
 export type VolumeSide = { readonly name: string; readonly label: string; readonly path: string }
 
+/** A running container that mounts a volume. */
+export type VolumeUser = {
+  /** Identifies one run of the container. */
+  readonly id: string
+  /** Null for a container that Tutti did not start. */
+  readonly pod: string | null
+  /** False if its mounts are read-only, or if a client has paused it. */
+  readonly canWrite: boolean
+  /** The host PIDs of its processes. */
+  listPids(): Promise<readonly number[]>
+  /** Whether a client has paused the container with SIGSTOP, so that SIGCONT would undo that. */
+  mustStayStopped?(): Promise<boolean>
+}
+
+export type VolumeUsers = {
+  /** `path` is the result of `live`. */
+  list(volumes: readonly { readonly name: string; readonly path: string }[]): Promise<readonly VolumeUser[]>
+  /** Records that a capture has paused or resumed the pod. */
+  notePaused(pod: string, isPaused: boolean): void
+  /** The total time for which captures have paused the pod. Probes do not count that time against the pod. */
+  pausedMs(pod: string): number
+}
+
 /**
  * Direct access to the files of this node's volumes. A side is a directory on the same file system as the volume. No pod
  * sees it, and neither `VolumeStore.remove` nor `docker volume prune` deletes it. A label consists of letters, digits,
  * dots and dashes. Methods throw E_INVALID if the daemon cannot reach the files, or if the volume has none on this disk.
  */
 export type VolumeDirectories = {
+  /** Absent if the runtime has no real processes. */
+  readonly users?: VolumeUsers
+  /** Throws unless the daemon can reach the files of volumes. Absent if it always can. */
+  check?(): Promise<void>
   /** Returns the host path of the volume's files. Creates the volume if it is missing. */
   live(name: string): Promise<string>
   /** Returns the host path of a side. Creates the side if it is missing. */

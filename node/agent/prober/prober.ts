@@ -20,8 +20,8 @@ export type ProbeTarget = {
 }
 
 /**
- * `text` describes the request and its result for users. `isSkipped` means that the engine was unavailable, so the
- * result says nothing about the container.
+ * `text` describes the request and its result for users. `isSkipped` means that the engine was unavailable, or that a
+ * capture of its volumes had paused the container, so the result says nothing about the container.
  */
 export type ProbeResult = { readonly ok: boolean; readonly text: string; readonly isSkipped?: true }
 
@@ -46,16 +46,29 @@ const QUOTED_CHARACTERS_MAX = 200
 /** A proxy whose container is not listening closes the connection within this time. */
 const PROXY_CLOSE_MS = 100
 
-export const createProber = (runtime: Pick<Runtime, 'exec'>): Prober => ({
+const runProbe = async (
+  runtime: Pick<Runtime, 'exec'>,
+  check: HealthCheck,
+  target: ProbeTarget,
+): Promise<ProbeResult> => {
+  if (check.type === 'exec') return runCommand(runtime, check, target)
+  const peer = findEndpoint(check.port, target)
+  if ('text' in peer) return peer
+  if (check.type === 'http') return probeHttp(check, peer, isSuccess)
+  if (check.type === 'tcp') return probeTcp(check, peer, target.isProxied ? PROXY_CLOSE_MS : 0)
+  const { ok, text } = await probeGrpc({ ...peer, ...check, port: peer.port })
+  const label = check.service === '' ? 'gRPC health' : `gRPC health of ${check.service}`
+  return { ok, text: `${label} on port ${peer.port}: ${text}` }
+}
+
+export const createProber = (runtime: Pick<Runtime, 'exec' | 'volumes'>): Prober => ({
   async probe(check, target) {
-    if (check.type === 'exec') return runCommand(runtime, check, target)
-    const peer = findEndpoint(check.port, target)
-    if ('text' in peer) return peer
-    if (check.type === 'http') return probeHttp(check, peer, isSuccess)
-    if (check.type === 'tcp') return probeTcp(check, peer, target.isProxied ? PROXY_CLOSE_MS : 0)
-    const { ok, text } = await probeGrpc({ ...peer, ...check, port: peer.port })
-    const label = check.service === '' ? 'gRPC health' : `gRPC health of ${check.service}`
-    return { ok, text: `${label} on port ${peer.port}: ${text}` }
+    const totalPausedMs = (): number => runtime.volumes?.directories?.users?.pausedMs(target.key.pod) ?? 0
+    const [beganMs, pausedBeforeMs] = [performance.now(), totalPausedMs()]
+    const result = await runProbe(runtime, check, target)
+    // A shorter overlap is no excuse, or frequent copies would hide a hung container from a probe with a long timeout.
+    const wasMostlyPaused = totalPausedMs() - pausedBeforeMs > (performance.now() - beganMs) / 2
+    return !result.ok && wasMostlyPaused ? { ...result, isSkipped: true } : result
   },
   async runHook(hook, target, { timeoutMs }) {
     if ('command' in hook) return runCommand(runtime, { command: hook.command, timeoutMs }, target)

@@ -31,6 +31,8 @@ export type KnownEngine = EngineAbilities & {
   /** The CPU architecture, as the engine names it. */
   readonly architecture: string
   readonly isPodman: boolean
+  /** The directory that holds the engine's volumes, on its own machine. Empty if the engine does not report it. */
+  readonly dataDirectory: string
   /** Whether user IDs in containers equal those on the host, which means that there is no user namespace remapping. */
   readonly sharesUsers: boolean
   /** Whether SELinux is on. Containers can then read only the files that the engine has labelled for them. */
@@ -80,6 +82,7 @@ export const rememberAbilities = (engine: Engine): (() => Promise<KnownEngine>) 
       canReach: reachFrom(info),
       architecture: info.Architecture ?? '',
       isPodman: info.BuildahVersion !== undefined,
+      dataDirectory: info.DockerRootDir ?? '',
       sharesUsers:
         !info.Rootless && !info.SecurityOptions?.some(option => /^name=(rootless|userns)/.test(option)),
       marksFiles: info.SecurityOptions?.some(option => option.startsWith('name=selinux')) === true,

@@ -36,6 +36,7 @@ import { createSockets } from './sockets/sockets.ts'
 import type { HostEnvironment } from './spawn.ts'
 import { discardRun, type StartDeps, startRun } from './start.ts'
 import { statsOf } from './stats.ts'
+import { findVolumeUsers } from './volume-users.ts'
 import { createVolumeStore } from './volumes.ts'
 
 export type ProcessRuntimeOptions = {
@@ -146,7 +147,7 @@ export const createProcessRuntime = (options: ProcessRuntimeOptions): Runtime =>
     },
     updateFiles: (key, ...change) =>
       locked(key, async folder => updateMount(await readFound(folder, bootId), directories, ...change)),
-    volumes: createVolumeStore(directory),
+    volumes: createVolumeStore(directory, findVolumeUsers(directory, bootId, trees)),
     async list() {
       const folders = await listFolders(directory)
       const all = await Promise.all(folders.map(folder => readFound(folder, bootId)))

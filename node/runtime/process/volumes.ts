@@ -9,14 +9,19 @@ import { pipeline } from 'node:stream/promises'
 import { extract, type Headers, pack } from 'tar-fs'
 import { Failure, messageOf } from '../../diagnostics/errors.ts'
 import { volumeFolder } from '../host/pod-directories.ts'
-import type { VolumeStore } from '../pod-sandbox.ts'
+import { createVolumeDirectories } from '../host/volume-directories.ts'
+import type { VolumeStore, VolumeUsers } from '../pod-sandbox.ts'
 
 const MEASURE_DEADLINE_MS = 10_000
 /** Leading dots in volume names are escaped, so these prefixes cannot collide with a volume. */
 const NEW = '.new-'
 const OLD = '.old-'
+const SIDES = '.sides'
 
-export const createVolumeStore = (directory: string): VolumeStore => {
+export const createVolumeStore = (
+  directory: string,
+  listUsers: VolumeUsers['list'] = async () => [],
+): VolumeStore => {
   const top = join(directory, 'volumes')
   const folderOf = (name: string): string => volumeFolder(directory, name)
   const beside = (prefix: string, name: string): string => join(top, `${prefix}${encodeURIComponent(name)}`)
@@ -27,7 +32,14 @@ export const createVolumeStore = (directory: string): VolumeStore => {
     if ((await exists(old)) && !(await exists(folderOf(name)))) await rename(old, folderOf(name))
   }
 
+  const live = async (name: string): Promise<string> => {
+    await recover(name)
+    await mkdir(folderOf(name), { recursive: true, mode: 0o755 })
+    return folderOf(name)
+  }
+
   return {
+    directories: createVolumeDirectories({ findRoot: async () => join(top, SIDES), live, listUsers }),
     async list({ isQuick } = { isQuick: false }) {
       const names = await readdir(top).catch(() => [])
       for (const name of names)
@@ -42,8 +54,7 @@ export const createVolumeStore = (directory: string): VolumeStore => {
       )
     },
     async create(name) {
-      await recover(name)
-      await mkdir(folderOf(name), { recursive: true, mode: 0o755 })
+      await live(name)
     },
     async remove(name) {
       for (const folder of [beside(NEW, name), beside(OLD, name), folderOf(name)])

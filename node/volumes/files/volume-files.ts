@@ -5,6 +5,9 @@
 import type { Peer } from '../../peers/peer.ts'
 import type { VolumeDirectories } from '../../runtime/pod-sandbox.ts'
 
+/** The transport's service for the streams that serve captures and transfers. */
+export const FILES_SERVICE = 'volume-files'
+
 /** A crash-consistent image of a group of volumes. Its files do not change until `release`, and must only be read. */
 export type Capture = {
   /** Wall-clock time. The image has every write that completed before it. */

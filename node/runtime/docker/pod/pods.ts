@@ -16,6 +16,7 @@ import { createSecretVariables, type SecretVariables } from './secret-variables.
 import { resolveUser } from './user.ts'
 import { shareVolume, sharingGroup } from './volume-access.ts'
 import { createVolumeContainers } from './volume-containers.ts'
+import { createEngineDirectories } from './volume-directories.ts'
 import { createVolumes } from './volumes.ts'
 
 export type Pods = {
@@ -38,6 +39,7 @@ export const createPods = (deps: PodDeps): Pods => {
   const image = createProgramImage(engine)
   const containers = createVolumeContainers({ ...deps, image })
   const volumes = createVolumes(deps, containers)
+  const directories = createEngineDirectories(deps, volumes, containers)
   const mounts = createMounts({ ...deps, volumes, containers })
   const current = createCurrentAddresses(owner)
   const addresses = createOwnAddresses(deps)
@@ -45,7 +47,7 @@ export const createPods = (deps: PodDeps): Pods => {
   const secrets = createSecretVariables(engine, mounts, containers)
   return {
     sandboxes,
-    offers: { volumes: volumes.store, joinNetworks: sandboxes.joinNetworks },
+    offers: { volumes: { ...volumes.store, directories }, joinNetworks: sandboxes.joinNetworks },
     async updateFiles(key, position, source) {
       for (const { Id } of await listContainers(engine, { label: keyFilter(key) }, false))
         await mounts.update(key, Id, position, source)
