@@ -160,6 +160,7 @@ export {
   groupCopyOf,
   type VolumeGroup,
 } from './rules/volumes/groups.ts'
+export { listPromotions, type Promotion } from './rules/volumes/promotion.ts'
 export {
   findVolumeUsers,
   managedVolumes,
@@ -308,3 +309,5 @@ export {
 } from './validate/settings.ts'
 export { findSyntaxProblem } from './validate/site-rules.ts'
 export { sameTemplate, validateSpec } from './validate/spec.ts'
+export { findLastCopies, planEvacuation } from './volumes/evacuation.ts'
+export { planVolumes } from './volumes/steps.ts'

@@ -24,6 +24,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'offers/',
     'balance/',
     'plan/',
+    'volumes/',
     'cluster-autoscaler/',
     'explain/',
     'index.ts',

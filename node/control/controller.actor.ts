@@ -2,10 +2,11 @@
  * The supervisor of the control loops, comparable to kube-controller-manager. It runs on every node, starts the loops
  * when the node becomes the Raft leader, and stops them when it loses leadership.
  *
- * The loops schedule pods, declare nodes dead or alive, fence unreachable nodes, select voters, drain unhealthy nodes
- * and autoscale. Each reads the replicated state and gossip, and acts by submitting commands to Raft. None needs a
- * handover: a new leader rebuilds its view from the state.
+ * The loops schedule pods, declare nodes dead or alive, fence unreachable nodes, select voters, drain unhealthy nodes,
+ * fail over volumes and autoscale. Each reads the replicated state and gossip, and acts by submitting commands to Raft.
+ * None needs a handover: a new leader rebuilds its view from the state.
  */
+
 import type { Member, SuspicionStatus } from '../../gossip/index.ts'
 import type { OfferBook } from '../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior } from '../actor/actor.ts'
@@ -21,6 +22,7 @@ import {
 } from './node-lifecycle.actor.ts'
 import { plannerActor } from './planner.actor.ts'
 import { terminationActor } from './termination-notice.actor.ts'
+import { volumesActor } from './volumes.actor.ts'
 import type { VoteReasons } from './vote-reasons.ts'
 import { voterActor } from './voter-selection.actor.ts'
 import type { VoterPolicy } from './voter-selection.ts'
@@ -104,7 +106,8 @@ const startAll = (deps: ControllerDeps, ctx: ActorContext<ControllerMessage>): L
       : [ctx.spawn('autoscaler', () => autoscalerActor({ consensus, ...autoscaling }))]
   const machines =
     callHook === undefined ? [] : [ctx.spawn('machines', () => machinesActor({ id, consensus, callHook }))]
-  const always = [planner, voterSelector, nodeLifecycle, autoDrain, fencing, termination]
+  const volumes = ctx.spawn('volume-failover', () => volumesActor(deps))
+  const always = [planner, voterSelector, nodeLifecycle, autoDrain, fencing, termination, volumes]
   return {
     all: [...always, ...contributed, ...autoscalers, ...machines],
     nodeLifecycle,

@@ -7,6 +7,7 @@ import {
   type Command,
   formatStopped,
   isPastNotice,
+  managedVolumes,
   type Node,
   type NodeId,
   podsKeptMsOf,
@@ -85,6 +86,21 @@ export const nodeLifecycleActor = (deps: NodeLifecycleDeps): Behavior<NodeLifecy
     pipeEnd(ctx, work, submitted, 'failed to commit node state', { id: command.id })
   }
 
+  /**
+   * The time of the last contact, for a node whose volumes have standbys (`Node.heardAtMs`). An earlier leader may have
+   * had contact until this one was elected.
+   */
+  const lastContactOf = (node: string, ctx: ActorContext<NodeLifecycleMessage>): { heardAtMs?: number } => {
+    const state = consensus.state()
+    if (!managedVolumes(state).some(({ spec, status }) => spec.node === node && status?.standbys.length))
+      return {}
+    const follower = consensus.status().followers.find(one => one.id === node)
+    const leadingMs = ctx.monotonicMs() - leadingSinceMs
+    const silentMs =
+      Math.min(leadingMs, follower?.lastContactMs ?? leadingMs) - (follower?.contactEveryMs ?? 0)
+    return { heardAtMs: Math.ceil(ctx.wallMs() - Math.max(0, silentMs)) }
+  }
+
   const submit = (change: NodeStateChange, ctx: ActorContext<NodeLifecycleMessage>): void => {
     if (submitting.has(change.id)) return
     ctx.log.info('node state changed', { ...change })
@@ -95,7 +111,7 @@ export const nodeLifecycleActor = (deps: NodeLifecycleDeps): Behavior<NodeLifecy
       id: change.id as NodeId,
       state: change.state,
       reason: change.reason,
-      ...(isCounted ? { counted: true as const } : {}),
+      ...(isCounted ? { counted: true as const, ...lastContactOf(change.id, ctx) } : {}),
     } as const
     write(command, ctx)
   }

@@ -45,9 +45,16 @@ export const idleNodes = (state: State, nowMs: number): readonly NodeId[] => {
     .map(({ id }) => id)
 }
 
+/** Includes the nodes that store or receive a copy, set-aside files or backups of a volume. */
 const nodesWithVolumes = (state: State): ReadonlySet<NodeId> =>
   new Set(
-    VOLUME_KIND.list(state).flatMap(({ spec: { node, shared } }) => (node === null || shared ? [] : node)),
+    VOLUME_KIND.list(state).flatMap(({ spec: { node, shared }, status }) => [
+      ...(node === null || shared ? [] : [node]),
+      ...(status?.move === undefined ? [] : [status.move.to]),
+      ...[status?.standbys, status?.setAside, status?.backup?.repositories].flatMap((holders = []) =>
+        holders.flatMap(one => one.node ?? []),
+      ),
+    ]),
   )
 
 /**

@@ -12,6 +12,7 @@ import type { ClusterObject } from '../model/object.ts'
 import { objectKey } from '../model/object-key.ts'
 import type { Pod } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
+import { VOLUME_KIND } from '../objects/kinds.ts'
 import { isSame } from '../primitives/canonical.ts'
 import { diskMessage } from '../rules/nodes/disk.ts'
 import { durationOf } from '../rules/nodes/zone-loss.ts'
@@ -20,9 +21,11 @@ import type { EntryChanges, RowChange } from '../state/changes.ts'
 import type { ClusterEvent, Command } from '../state/commands.ts'
 import type { State } from '../state/state.ts'
 import { slotKey } from '../state/tables.ts'
+import type { VolumeCommand } from '../state/volume-commands.ts'
 import { machinePhrases } from './machine-phrases.ts'
 import { rolloutEvent } from './rollout-phrases.ts'
 import { missedPhrases } from './run-phrases.ts'
+import { volumePhrases } from './volume-phrases.ts'
 
 type Phrase = Pick<ClusterEvent, 'subject' | 'verb'> & { readonly text?: string }
 
@@ -61,7 +64,7 @@ const phrasesOf = (change: RowChange, command: Command, names: Names): readonly 
     case 'pod':
       return podPhrases(change.before, change.after, command, names)
     case 'object':
-      return objectPhrases(change.before, change.after)
+      return objectPhrases(change.before, change.after, command, names)
     case 'node':
       return nodePhrases(change, command)
     case 'token':
@@ -168,7 +171,20 @@ const podPhrases = (
   ]
 }
 
-const objectPhrases = (before: ClusterObject | null, after: ClusterObject | null): readonly Phrase[] => {
+const isVolumeCommand = (command: Command): command is Command & VolumeCommand =>
+  command.type.startsWith('volume/')
+
+const objectPhrases = (
+  before: ClusterObject | null,
+  after: ClusterObject | null,
+  command: Command,
+  names: Names,
+): readonly Phrase[] => {
+  if (isVolumeCommand(command) && VOLUME_KIND.is(after))
+    return volumePhrases(VOLUME_KIND.is(before) ? before : null, after, command, names).map(phrase => ({
+      subject: objectKey(after.spec),
+      ...phrase,
+    }))
   // Internal writes by `apply`, such as assigning a volume's node or a service's address, produce no event.
   if (before && after && !isModified(before, after)) return []
   const subject = objectKey((after ?? before)!.spec)

@@ -13,6 +13,7 @@ import { explainFencing, waitsForSilence } from '../rules/pods/lease.ts'
 import { mayRunOn } from '../rules/pods/stopped-node.ts'
 import { nextStartOf } from '../rules/slots/next-start.ts'
 import { viewSlot } from '../rules/slots/slot-view.ts'
+import { explainVolumeWait } from '../rules/volumes/promotion.ts'
 import { describeEnd } from '../rules/workloads/batch-phrases.ts'
 import { waitsForNode } from '../rules/workloads/volumes.ts'
 import type { State } from '../state/state.ts'
@@ -154,6 +155,7 @@ const podSentences = ({ state, nowMs }: Moment, pod: Pod): readonly string[] => 
   const isNodeStopped = node.stopped !== undefined && !isEnded(pod.state)
   const mustWait = isNodeStopped && pod.lease === undefined && mayRunOn(state, pod)
   const isHeld = !isEnded(pod.state) && waitsForNode(state, pod)
+  const volumeWait = isHeld ? explainVolumeWait(state, pod.volumes![0]!) : null
   return [
     describePod(state, pod),
     ...(pod.movesTo === undefined || isEnded(pod.state)
@@ -162,9 +164,10 @@ const podSentences = ({ state, nowMs }: Moment, pod: Pod): readonly string[] => 
           `It moves to ${state.nodes.get(pod.movesTo)?.name ?? pod.movesTo} for a more even load, once its successor is ready there.`,
         ]),
     ...(isNodeStopped ? [`${nodeSentence(node, nowMs)}.`] : []),
-    ...(isHeld
+    ...(volumeWait === null ? [] : [`${key} waits, because ${volumeWait}.`]),
+    ...(isHeld && volumeWait === null
       ? [
-          `${node.name} is dead, and only it has the volume ${pod.volumes![0]}: ${key} resumes when ${node.name} is back. To lose the data and start elsewhere: tutti node rm ${node.name} --force, then tutti volume move --force.`,
+          `${node.name} is dead, and only it has the volume ${pod.volumes![0]}: ${key} resumes when ${node.name} is back. To start elsewhere from a backup: tutti volume restore. To lose the data and start elsewhere: tutti node rm ${node.name} --force, then tutti volume move --force.`,
         ]
       : []),
     ...(!isHeld && !isEnded(pod.state) && waitsForSilence(state, pod)

@@ -2,9 +2,11 @@
  * Volume node affinity: a pod can run only on the node that has its volumes. The bindings are updated with each placed
  * pod.
  */
+
 import { isEnded } from '../model/lifecycle.ts'
 import type { NodeId } from '../model/node.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
+import { explainVolumeWait } from '../rules/volumes/promotion.ts'
 import { awaitsActivation, nodesOfVolume, ownVolumes } from '../rules/workloads/volumes.ts'
 import type { State } from '../state/state.ts'
 import type { Check } from './check.ts'
@@ -62,6 +64,10 @@ export class VolumeBindings {
     whyNot: (row: number) => string | null,
   ): string | null {
     const held = this.#heldBy(spec, slot)
+    for (const { volume } of held) {
+      const wait = explainVolumeWait(this.#state, volume)
+      if (wait !== null) return wait
+    }
     const moving = held.find(({ nodes }) => nodes.length > 1)
     if (moving !== undefined) {
       const [home, next] = nodesOfVolume(this.#state, moving.volume)

@@ -217,7 +217,9 @@ const watchesOthers = ({ spec, stopped }: Workload): boolean =>
 
 /** Standbys report a copy every few seconds, which must not invalidate all workloads with volumes. */
 const affectsPlans = (before: ClusterObject | null, after: ClusterObject | null): boolean =>
-  before?.spec !== after?.spec || before?.status?.pending !== after?.status?.pending
+  before?.spec !== after?.spec ||
+  before?.status?.pending !== after?.status?.pending ||
+  before?.status?.move !== after?.status?.move
 
 const changedNodes = (changes: readonly RowChange[]): ReadonlySet<NodeId> =>
   new Set(changes.filter(change => change.table === 'node').map(({ before, after }) => (after ?? before)!.id))

@@ -4,8 +4,10 @@ import { isEnded, isOwner } from '../model/lifecycle.ts'
 import { isDesiredSlot, isDormant } from '../model/slots.ts'
 import type { PendingSlot, Workload } from '../model/workload.ts'
 import { isSame } from '../primitives/canonical.ts'
+import { shortened } from '../primitives/phrases.ts'
 import { fencingReason, waitsForSilence } from '../rules/pods/lease.ts'
 import { isMisplaced, isOutdated } from '../rules/pods/replacement.ts'
+import { explainVolumeWait } from '../rules/volumes/promotion.ts'
 import { movedVolume, waitsForNode } from '../rules/workloads/volumes.ts'
 import type { PlanChange } from '../state/plan-changes.ts'
 import type { State } from '../state/state.ts'
@@ -104,7 +106,10 @@ export const heldSlots = (state: State): readonly WaitingSlot[] => {
         workload: pod.workload,
         slot: pod.slot,
         reason: isStored
-          ? heldVolumeReason(node.name, movedVolume(state, pod), pod.volumes![0]!)
+          ? shortened(
+              explainVolumeWait(state, pod.volumes![0]!) ??
+                heldVolumeReason(node.name, movedVolume(state, pod), pod.volumes![0]!),
+            )
           : fencingReason(state, pod),
       })
     }

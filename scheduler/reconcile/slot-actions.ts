@@ -4,6 +4,7 @@ import { isReady } from '../model/lifecycle.ts'
 import type { Node } from '../model/node.ts'
 import type { Pod } from '../model/pod.ts'
 import type { Workload } from '../model/workload.ts'
+import { VOLUME_KIND } from '../objects/kinds.ts'
 import { formatBlocked, isBlocked } from '../rules/network/blocked-ports.ts'
 import { losesFiles, nodeOfReused } from '../rules/pods/container-reuse.ts'
 import {
@@ -115,6 +116,13 @@ const needOfDrained = (review: Review, workload: Workload, view: SlotView, leavi
     actions: [stopAction(leaving, `node ${node.name} is drained${why}`)],
     dueMs: null,
   })
+  const copied = leaving.volumes?.find(name => VOLUME_KIND.get(state, name)?.status?.move !== undefined)
+  const deadlineMs = copied === undefined ? null : lastStopMs(node, view.version.spec.pod)
+  if (copied !== undefined && (deadlineMs === null || nowMs < deadlineMs)) {
+    const waitsFor = `it keeps running while its volume ${copied} is copied to another node`
+    const start = { ...startActionOf(state, workload, view, ''), waitsFor }
+    return { view, phase: 'settled', actions: [start], dueMs: deadlineMs }
+  }
   if (workload.spec.kind === 'batch' && hasBegun(leaving)) {
     const wait = letFinish(review, workload, view, leaving)
     if (wait !== null) return wait

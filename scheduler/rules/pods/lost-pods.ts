@@ -7,7 +7,7 @@ import type { Node } from '../../model/node.ts'
 import type { Pod } from '../../model/pod.ts'
 import type { State } from '../../state/state.ts'
 import { diskMessage, isStranded } from '../nodes/disk.ts'
-import { waitsForNode } from '../workloads/volumes.ts'
+import { awaitsActivation, waitsForNode } from '../workloads/volumes.ts'
 import { waitsForSilence } from './lease.ts'
 import { mayRunOn, mustRunOnce } from './stopped-node.ts'
 
@@ -16,10 +16,14 @@ export const lossReason = (state: State, pod: Pod): string | null => {
   const node = state.nodes.get(pod.node)!
   if (node.state === 'alive')
     return isStranded(pod, node) && !mustStay(state, pod) ? strandedReason(node) : null
-  if (waitsForNode(state, pod) || waitsForSilence(state, pod)) return null
+  if ((waitsForNode(state, pod) && !isSuperseded(state, pod)) || waitsForSilence(state, pod)) return null
   if (pod.lease === undefined && mayRunOn(state, pod)) return null
   return `node ${node.name} ${node.state === 'left' ? 'has left' : 'is dead'}`
 }
+
+/** Whether a promotion or restore has replaced the pod's files, and waits only for the pod, which its lease stops. */
+const isSuperseded = (state: State, { lease, volumes = [] }: Pod): boolean =>
+  lease !== undefined && volumes.some(name => awaitsActivation(state, name))
 
 /**
  * Whether a pod must wait for a node with a disk problem. The pod may have started meanwhile, and it either must not
