@@ -10,6 +10,10 @@ export const NODES_TARGET = 'nodes'
 export const DEFAULT_TARGET = 'default'
 /** The path of the repository with the cluster's state, within each target. */
 export const STATE_PATH = 'cluster'
+/** The one file in each snapshot of that repository. A tag with this prefix has the target's name. */
+export const STATE_FILE = 'cluster.tutti'
+export const TARGET_TAG = 'target='
+
 /** The transport's service for streams to the repositories on a node. */
 export const BACKUP_SERVICE = 'backup-repository'
 
@@ -70,8 +74,10 @@ export type RestoreRecord = {
   readonly target: string
   /** A restore drill: the cluster never writes to a target. */
   readonly isReadOnly?: true
-  /** The volumes that are still to be restored. `node` is the name of the node that each was on. */
-  readonly volumes: readonly { readonly name: string; readonly node: string; readonly error?: string }[]
+  /** The names of the destroyed nodes, by id. A volume that is still bound to one of them awaits its restore. */
+  readonly nodes: Readonly<Record<string, string>>
+  /** Why the last attempt to restore a volume failed. */
+  readonly errors: readonly { readonly volume: string; readonly message: string }[]
 }
 
 export const TARGET_KIND = defineKind<TargetRecord>('backup-target')
@@ -102,12 +108,15 @@ export const sealedNameOf = (kind: Pick<ObjectKind, 'key'>, name: string): strin
 export const resolveTargetName = (state: Objects, name: string | undefined): string =>
   name ?? (TARGET_KIND.get(state, DEFAULT_TARGET) === undefined ? NODES_TARGET : DEFAULT_TARGET)
 
-/** Lists the repositories that can still be opened: their target has the same URL, and their node is a member. */
+/** Whether the repository's target still has the same URL, and its node is still a member. */
+export const isReachable = (state: Pick<State, 'objects' | 'nodes'>, { target, url, node }: RepositoryRecord): boolean =>
+  url === TARGET_KIND.read(state, target)?.url &&
+  (node === undefined || (state.nodes.get(node)?.state ?? 'left') !== 'left')
+
 export const listRepositories = (state: Pick<State, 'objects' | 'nodes'>): readonly RepositoryRecord[] =>
   REPOSITORY_KIND.list(state)
     .flatMap(row => REPOSITORY_KIND.documentOf(row) ?? [])
-    .filter(({ target, url }) => url === TARGET_KIND.read(state, target)?.url)
-    .filter(({ node }) => node === undefined || (state.nodes.get(node)?.state ?? 'left') !== 'left')
+    .filter(record => isReachable(state, record))
 
 /**
  * Whether the recovery key can open repositories. `unknown`: an older version created it, which did not keep it.
@@ -119,3 +128,6 @@ export const recoveryKeyStateOf = (
   if (id === undefined) return 'none'
   return KEY_KIND.read(state, 'recovery')?.id === id ? 'known' : 'unknown'
 }
+
+export const lacksRecoveryKey = (state: Pick<State, 'objects' | 'cluster'>, { recoveryId }: RepositoryRecord): boolean =>
+  recoveryKeyStateOf(state) === 'known' && recoveryId !== state.cluster?.recoveryKey?.id

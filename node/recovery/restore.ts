@@ -7,7 +7,7 @@ import { createHash, randomBytes, randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { type Entry, emptyConfiguration, recoveredState } from '../../raft/index.ts'
-import { departedOf, type NodeId, type State } from '../../scheduler/index.ts'
+import { type Command, departedOf, type NodeId, type State } from '../../scheduler/index.ts'
 import { openSqliteLog } from '../consensus/disk/sqlite-log.ts'
 import { encodeRequest } from '../consensus/request.ts'
 import { openSnapshots } from '../consensus/snapshots.ts'
@@ -127,7 +127,7 @@ export const writeRestoredLog = async (options: {
   }
 }
 
-const checkUnused = (directory: string): void => {
+export const checkUnused = (directory: string): void => {
   const taken = ['node.json', 'raft.db'].find(file => existsSync(join(directory, file)))
   if (taken === undefined) return
   throw new Failure('E_CONFLICT', {
@@ -137,12 +137,16 @@ const checkUnused = (directory: string): void => {
   })
 }
 
+export const checkNodeName = (name: string): void => {
+  if (!NAME.test(name)) throw new Failure('E_INVALID', `${name} is not a node name`)
+}
+
 const freeName = ({ backup, name, nameOfMachine }: Restoration): string => {
   const taken = new Set(
     [...backup.restored.nodes.values()].filter(node => node.state !== 'left').map(node => node.name),
   )
   const requested = name ?? nameOfMachine
-  if (!NAME.test(requested)) throw new Failure('E_INVALID', `${requested} is not a node name`)
+  checkNodeName(requested)
   if (!taken.has(requested)) return requested
   if (name === null) return `${requested.slice(0, 56)}-${randomBytes(2).toString('hex')}`
   throw new Failure('E_NAME_TAKEN', {
@@ -162,33 +166,24 @@ const leftFailure = (directory: string): Failure =>
 type Admission = NonNullable<NodeRecord['admission']>
 
 /** Creates a join token for this node alone. Its secret is random and discarded, so no other node can use it. */
-const createAdmission = (): Admission => ({
+export const createAdmission = (): Admission => ({
   tokenId: `restore-${randomUUID().slice(0, 8)}`,
   secretHash: createHash('sha256').update(randomBytes(32)).digest('hex'),
 })
 
+export const tokenCommand = ({ tokenId: id, secretHash }: Admission, atMs: number): Command => ({
+  type: 'token/Create',
+  atMs,
+  token: { id, kind: 'join', secretHash, role: 'viewer', labels: {}, uses: 1, expiresAtMs: atMs + ADMISSION_MS },
+})
+
 /** Builds the first Raft entry after the backup, which creates the join token. */
 const tokenEntry = (
-  { tokenId: id, secretHash }: Admission,
+  admission: Admission,
   { commit, term, nowMs }: { readonly commit: number; readonly term: number; readonly nowMs: number },
 ): Entry => ({
   type: 'normal',
   index: commit + 1,
   term,
-  data: encodeRequest({
-    requestId: id,
-    command: {
-      type: 'token/Create',
-      atMs: nowMs,
-      token: {
-        id,
-        kind: 'join',
-        secretHash,
-        role: 'viewer',
-        labels: {},
-        uses: 1,
-        expiresAtMs: nowMs + ADMISSION_MS,
-      },
-    },
-  }),
+  data: encodeRequest({ requestId: admission.tokenId, command: tokenCommand(admission, nowMs) }),
 })

@@ -7,7 +7,7 @@ export const command: Command = {
   async run(_call, { client, terminal }) {
     const { key } = await client.createRecoveryKey()
     terminal.note(
-      'This key decrypts the secrets of future backups, on any machine: tutti secret unlock. Store it apart from them.\n' +
+      'This key opens the backup targets and decrypts the secrets of future backups, on any machine. Store it apart from them.\n' +
         'It replaces the previous key.\n',
     )
     await terminal.write(`${escapeLine(key)}\n`)

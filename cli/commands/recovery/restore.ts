@@ -1,12 +1,18 @@
-/** `tutti restore`: creates a data directory from a backup, or verifies the backup with a trial restore. */
-import { readFile } from 'node:fs/promises'
+/** `tutti restore`: creates a data directory from a backup file or target, or verifies the backup with a trial restore. */
+import { readFile, stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import { defaultDataDirectory } from '../../../node/files/paths.ts'
-import { argument, type Call, type Command, type CommandContext, option } from '../../command.ts'
+import { argument, type Call, type Command, type CommandContext, option, usage } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { factLines } from '../../output/table.ts'
 import { bytes, elapsed } from '../../output/time.ts'
+import { TARGET_OPTIONS } from './target-flags.ts'
+
+const TARGET_FLAGS = ['recoveryKey', 'snapshot', 'readOnly', 'credentials', 'region', 'caCertificate', 'sshKey', 'hostKey']
+
+const isTarget = async (source: string): Promise<boolean> =>
+  /^(s3|sftp):/.test(source) || (await stat(source).catch(() => null))?.isDirectory() === true
 
 const read = (path: string): Promise<Buffer> =>
   readFile(path).catch((thrown: NodeJS.ErrnoException) => {
@@ -88,22 +94,37 @@ const restore = async (path: string, file: Buffer, call: Call, session: CommandC
 }
 
 export const command: Command = {
-  arguments: [argument('file', 'file written by tutti backup', 'one', { completes: 'file' })],
+  arguments: [argument('file', 'file written by tutti backup, or the URL of a backup target', 'one', { completes: 'file' })],
   options: [
     option('--verify', 'test the backup in a temporary directory, and change nothing'),
     option('--data <directory>', 'new data directory; may contain the identity.key of a node in the backup', {
       completes: 'file',
     }),
     option('--name <name>', 'node name, if this node is not in the backup'),
+    option('--recovery-key <source>', 'for a target: file:PATH, or - for standard input; default: prompt'),
+    option('--snapshot <id>', 'for a target: restic snapshot of the state; default: the newest'),
+    option('--read-only', 'for a target: a restore drill, whose cluster never writes backups'),
+    ...TARGET_OPTIONS,
   ],
   examples: [
     'tutti restore --verify tutti.backup',
     'tutti restore tutti.backup --data /var/lib/tutti-restored',
+    'tutti restore s3:https://s3.example.com/backups --credentials s3.env --recovery-key file:secrets.key',
   ],
   timeoutMs: 120_000,
   async run(call, session) {
-    const path = resolve(call.args[0] ?? '')
+    const [source = ''] = call.args
+    if (await isTarget(source)) {
+      const { fetchFromTarget, restoreCluster } = await import('./restore-cluster.ts')
+      const fetched = await fetchFromTarget(source, call, session)
+      return call.flags.is('verify') ? verify(source, fetched.file, session) : restoreCluster(fetched, call, session)
+    }
+    const path = resolve(source)
     const file = await read(path)
+    if (TARGET_FLAGS.some(name => call.flags.has(name)))
+      throw usage(`${source} is a file, and these flags are for backup targets`, {
+        try: 'after the restore: tutti secret unlock file:secrets.key',
+      })
     return call.flags.is('verify') ? verify(path, file, session) : restore(path, file, call, session)
   },
 }

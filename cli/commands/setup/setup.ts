@@ -11,7 +11,7 @@ import { type Call, type Command, type CommandContext, type Flags, usage } from 
 import { FIRST_TOKEN_USES, readJoinToken, TOKEN_BYTES_MAX } from '../../join-token.ts'
 import { escapeLine } from '../../output/escape.ts'
 import { command as start } from '../start.ts'
-import { checkHost, DATA_DIRECTORY, type ServiceHost, startService } from './start-service.ts'
+import { checkHost, DATA_DIRECTORY, isRestored, type ServiceHost, startService } from './start-service.ts'
 
 /** The first start of a slow machine takes more than a minute. */
 const TIMEOUT_MS = 300_000
@@ -69,11 +69,11 @@ const localHost = (client: Client): ServiceHost => ({
     ),
 })
 
-const report = async (client: Client, flags: Flags, session: CommandContext): Promise<void> => {
+const report = async (client: Client, how: string, flags: Flags, session: CommandContext): Promise<void> => {
   const isFounder = !flags.has('join')
   const { terminal, errorStyle, ownName } = session
   const { cluster, node } = await client.status()
-  const what = `${escapeLine(node)} has ${isFounder ? 'created' : 'joined'} the cluster "${escapeLine(cluster)}"`
+  const what = `${escapeLine(node)} has ${how} the cluster "${escapeLine(cluster)}"`
   terminal.note(`${errorStyle.done} ${what}, and starts at boot\n`)
   if ((await client.nodes()).find(({ name }) => name === node)?.runtime === 'process')
     terminal.note(`! this node runs no containers, only host commands: ${ownName} help engines\n`)
@@ -102,8 +102,13 @@ export const command: Command = {
     const client = clientFor({ ...settings, connect }, { node: null, signal })
     const host = localHost(client)
     await checkHost(host)
+    const how = isRestored(host) ? 'restored' : seeds.length === 0 ? 'created' : 'joined'
+    if (how === 'restored' && seeds.length > 0)
+      throw usage(`${DATA_DIRECTORY} holds a restored cluster, so this node cannot join one`, {
+        try: 'the same command without --join; restore only on the first machine',
+      })
     const join = seeds.length === 0 ? null : { seeds, token: await readToken(call, session) }
     await startService(host, { flags: lastingFlags(call.flags), join }, signal)
-    await report(client, call.flags, session)
+    await report(client, how, call.flags, session)
   },
 }

@@ -32,7 +32,13 @@ export type ServiceSettings = {
   readonly join: { readonly seeds: readonly string[]; readonly token: string } | null
 }
 
-const isMember = ({ root }: ServiceHost): boolean => existsSync(join(root, DATA_DIRECTORY, 'node.json'))
+const recordPath = ({ root }: ServiceHost): string => join(root, DATA_DIRECTORY, 'node.json')
+
+/** Whether `tutti restore` has written the data directory, and its node has never started to detect its runtime. */
+export const isRestored = (host: ServiceHost): boolean =>
+  existsSync(recordPath(host)) && readFileSync(recordPath(host), 'utf8').includes('"runtime": "fake"')
+
+const isMember = (host: ServiceHost): boolean => existsSync(recordPath(host)) && !isRestored(host)
 
 const readSettings = ({ root }: ServiceHost): string | null =>
   existsSync(join(root, SETTINGS_FILE)) ? readFileSync(join(root, SETTINGS_FILE), 'utf8') : null

@@ -15,6 +15,8 @@ import {
   type State,
   usersOfConfig,
 } from '../../../scheduler/index.ts'
+import { recoveryKeyStateOf } from '../../backups/records.ts'
+import { sealRecoveryKey } from '../../backups/sealing.ts'
 import { conflict, type Failure, hasCode, invalid, notFound } from '../../diagnostics/errors.ts'
 import type { NamedConfig } from '../../secrets/vault.ts'
 import { nearest } from '../manifests/nearest.ts'
@@ -84,14 +86,29 @@ const SECRETS_ADMIN = { ...ADMIN, grant: 'secrets' } as const
 export const configOperations = (deps: OperationDeps) => ({
   configs: operationsFor(deps, 'config'),
   secrets: operationsFor(deps, 'secret'),
-  /** Creates the recovery key for secrets. The key appears only in the result. */
-  createRecoveryKey: operation('create the recovery key of secrets', SECRETS_ADMIN, ({ caller }) =>
-    deps.vault.createRecoveryKey(authorOf(caller)),
-  ),
-  unlock: operation('unlock secrets', SECRETS_ADMIN, ({ caller }, { key }: { readonly key: string }) =>
-    deps.vault.unlock(key, authorOf(caller)),
-  ),
+  /** Creates the recovery key for secrets and backups. Only this result contains the key in plaintext. */
+  createRecoveryKey: operation('create the recovery key of secrets', SECRETS_ADMIN, async call => {
+    const key = await deps.vault.createRecoveryKey(authorOf(call.caller))
+    await storeRecoveryKey(deps, call, key)
+    return key
+  }),
+  unlock: operation('unlock secrets', SECRETS_ADMIN, async (call, { key }: { readonly key: string }) => {
+    await deps.vault.unlock(key, authorOf(call.caller))
+    if (recoveryKeyStateOf(deps.gateway.state()) !== 'known') await storeRecoveryKey(deps, call, key)
+  }),
 })
+
+/** Stores the key encrypted, so that the cluster can add it to its backup repositories. */
+const storeRecoveryKey = async (deps: OperationDeps, call: Call, key: string): Promise<void> => {
+  const state = deps.gateway.state()
+  const id = state.cluster?.recoveryKey?.id
+  if (id === undefined || protocolLevel(state) < 5) return
+  // Throws if a concurrent request has replaced the key, so that it is never stored under the id of another.
+  await deps.vault.unlock(key, authorOf(call.caller))
+  // A retried request creates another key, so it must not be deduplicated.
+  const write = { ...writeOf(call), requestId: deps.randomId() }
+  await deps.gateway.submit(await sealRecoveryKey(deps.vault, id, key), write)
+}
 
 const operationsFor = (deps: OperationDeps, kind: ConfigKind) => {
   const { gateway } = deps

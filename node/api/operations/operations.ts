@@ -12,6 +12,7 @@ import { namespaceOperations } from './namespaces.ts'
 import { networkOperations } from './networks/networks.ts'
 import { nodeOperations } from './nodes.ts'
 import type { OperationDeps } from './operation.ts'
+import { backupTargetOperations } from './recovery/backup-targets.ts'
 import { recoveryOperations } from './recovery/recovery.ts'
 import { scheduleOperations } from './schedules/schedules.ts'
 import { serviceOperations } from './services/services.ts'
@@ -36,6 +37,7 @@ export const createOperations = (deps: OperationDeps) => {
   }
   return {
     ...contents,
+    backupTargets: backupTargetOperations(deps),
     chaos: chaosOperations(deps),
     cluster: clusterOperations(deps),
     containers: containerOperations(deps),

@@ -13,6 +13,9 @@ type Cause = {
 
 const CHECK_TARGET = 'check the target with: tutti backup-target ls'
 
+/** Stands for restic's error when a timeout has interrupted it. */
+export const NO_RESPONSE = 'no response in time'
+
 const FULL: Cause = {
   code: 'E_BACKUP_FULL',
   pattern:
@@ -60,7 +63,7 @@ const CAUSES: readonly Cause[] = [
   {
     code: 'E_BACKUP_FAILED',
     pattern:
-      /connection refused|no such host|i\/o timeout|no route to host|connection reset|unable to start the sftp/i,
+      /no response in time|connection refused|no such host|i\/o timeout|no route to host|connection reset|unable to start the sftp/i,
     what: 'cannot be reached',
     try: CHECK_TARGET,
   },

@@ -1,10 +1,12 @@
 /** Runs restic, 0.14 or newer. Secrets reach it through its environment and standard input, never as arguments. */
-import { execFile, spawn } from 'node:child_process'
+import { execFile, type SpawnOptionsWithoutStdio, spawn } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import { setPriority } from 'node:os'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import type { Clock } from '../../async/clock.ts'
 import { Failure, messageOf } from '../../diagnostics/errors.ts'
-import { classify, isPermanent } from './errors.ts'
+import { classify, isPermanent, NO_RESPONSE } from './errors.ts'
 
 /** How restic reaches one repository. */
 export type ResticAccess = {
@@ -18,7 +20,7 @@ export type ResticAccess = {
 
 export type RunOptions = {
   readonly cwd?: string
-  /** Aborting it interrupts restic, which then releases its lock. The run throws the signal's reason. */
+  /** Aborting it interrupts restic, which then releases its lock. The run throws the signal's reason, or a Failure for a timeout. */
   readonly signal?: AbortSignal
   readonly stdin?: Uint8Array | string
   /** Receives each line of the output that is JSON. With it, the output is not collected. */
@@ -27,6 +29,8 @@ export type RunOptions = {
 
 export type ResticVersion = { readonly major: number; readonly minor: number; readonly text: string }
 
+const SETPRIV = '/usr/bin/setpriv'
+const BACKGROUND_NICE = 10
 const MINOR_MIN = 14
 const OUTPUT_BYTES_MAX = 512 * 1024 * 1024
 const ERROR_LINES_MAX = 50
@@ -64,7 +68,7 @@ export const runRestic = async (
   signal?.throwIfAborted()
   const inherited = Object.entries(process.env).filter(([name]) => INHERITED.test(name))
   const env = { ...Object.fromEntries(inherited), RESTIC_PROGRESS_FPS: '2', ...access.env }
-  const child = spawn('restic', [...access.options, ...args], { cwd, env })
+  const child = start([...access.options, ...args], { cwd, env }, args.includes('restore') ? 0 : BACKGROUND_NICE)
   let cancelKill: (() => void) | undefined
   const interrupt = (): void => {
     if (cancelKill !== undefined) return
@@ -106,12 +110,26 @@ export const runRestic = async (
       child.on('error', thrown => reject(notInstalled(thrown.message))).on('close', resolve)
     })
     if (exitCode === 0 && cancelKill === undefined) return Buffer.concat(chunks)
-    signal?.throwIfAborted()
+    if (signal?.reason?.name === 'TimeoutError') errors.unshift(NO_RESPONSE)
+    else signal?.throwIfAborted()
     throw classify(access.subject, errors, exitCode)
   } finally {
     cancelKill?.()
     signal?.removeEventListener('abort', interrupt)
   }
+}
+
+/** With setpriv, restic is interrupted when the daemon dies. It never inherits the daemon's high priority. */
+const start = (args: readonly string[], options: SpawnOptionsWithoutStdio, nice: number) => {
+  const child = existsSync(SETPRIV)
+    ? spawn(SETPRIV, ['--pdeathsig', 'INT', 'restic', ...args], options)
+    : spawn('restic', args, options)
+  try {
+    if (child.pid !== undefined) setPriority(child.pid, nice)
+  } catch {
+    // The process has exited, or its priority is lower already.
+  }
+  return child
 }
 
 /** Returns a check for each line of standard error: whether restic retries in vain. */

@@ -2,6 +2,7 @@
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Clock } from '../../async/clock.ts'
+import { pause } from '../../async/stream.ts'
 import { hasCode } from '../../diagnostics/errors.ts'
 import type { ResticCache } from '../restic/cache.ts'
 import { fullFailure } from '../restic/errors.ts'
@@ -41,6 +42,9 @@ export type Session = {
 }
 
 const DISK_CHECK_MS = 100
+/** Outlasts the short exclusive locks of `forget` and `key remove`. */
+const LOCK_ATTEMPTS_MAX = 4
+const LOCK_RETRY_MS = 3_000
 
 export const openSession = async (deps: SessionDeps, options: SessionOptions): Promise<Session> => {
   const { subject, password, keyId, isReadOnly } = options
@@ -78,16 +82,25 @@ export const openSession = async (deps: SessionDeps, options: SessionOptions): P
     }
   }
 
+  const runUnlocked = async (args: readonly string[], given: RunOptions): Promise<Buffer> => {
+    const signal = given.signal ?? deps.stopped
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await runOnce(args, given)
+      } catch (thrown) {
+        if (isReadOnly || !hasCode(thrown, 'E_BACKUP_LOCKED') || attempt === LOCK_ATTEMPTS_MAX) throw thrown
+      }
+      // Removes only the locks of processes that have exited, and locks that were not refreshed for 30 minutes.
+      if (attempt === 1) await runOnce(['unlock'], { signal })
+      else await pause(clock, LOCK_RETRY_MS, signal)
+    }
+  }
+
   let closing: Promise<unknown> | undefined
   return {
     async run(args, given = {}) {
       try {
-        return await runOnce(args, given).catch(async (thrown: unknown) => {
-          if (isReadOnly || !hasCode(thrown, 'E_BACKUP_LOCKED')) throw thrown
-          // Removes only the locks of processes that have exited, and locks that were not refreshed for 30 minutes.
-          await runOnce(['unlock'], given.signal ? { signal: given.signal } : {})
-          return runOnce(args, given)
-        })
+        return await runUnlocked(args, given)
       } catch (thrown) {
         // Releases the space that the incomplete backup took. No snapshot refers to that data.
         if (hasCode(thrown, 'E_BACKUP_FULL') && args.includes('backup'))

@@ -4,6 +4,8 @@ import type { Credentials, TargetRecord } from '../records.ts'
 
 export type TargetSettings = Omit<TargetRecord, 'sealed'> & { readonly credentials: Credentials }
 
+export type TargetRequest = Omit<TargetRecord, 'sealed'> & Credentials
+
 export type TargetAddress =
   | { readonly type: 'directory'; readonly path: string }
   | { readonly type: 's3' }
@@ -38,17 +40,17 @@ export const parseTargetUrl = (url: string): TargetAddress => {
 }
 
 /** Returns the settings in their stored form. Throws E_INVALID for a missing setting, and for one without effect. */
-export const validateTarget = (given: TargetSettings): TargetSettings => {
-  const url = given.url.replace(/(?<=.)\/+$/, '')
+export const validateTarget = (request: TargetRequest): TargetSettings => {
+  const url = request.url.replace(/(?<=.)\/+$/, '')
   const address = parseTargetUrl(url)
-  const { region, hostKeys, caCertificate, credentials } = given
+  const { url: _, region, hostKeys, caCertificate, ...credentials } = request
   const options = [
-    { name: 'an access key id', value: credentials.accessKeyId, type: 's3', from: 'set AWS_ACCESS_KEY_ID' },
+    { name: 'an access key id', value: credentials.accessKeyId, type: 's3', from: 'set AWS_ACCESS_KEY_ID, or add --credentials FILE' },
     {
       name: 'a secret key',
       value: credentials.secretAccessKey,
       type: 's3',
-      from: 'set AWS_SECRET_ACCESS_KEY',
+      from: 'set AWS_SECRET_ACCESS_KEY, or add --credentials FILE',
     },
     { name: 'a region', value: region, type: 's3' },
     { name: 'a CA certificate', value: caCertificate, type: 's3' },
@@ -67,7 +69,11 @@ export const validateTarget = (given: TargetSettings): TargetSettings => {
     if (value !== undefined && (value.length > TEXT_LENGTH_MAX || value.includes('\0')))
       throw invalid(`${name} must be text of at most ${TEXT_LENGTH_MAX} characters`)
   }
-  return { ...given, url, ...(hostKeys === undefined ? {} : { hostKeys: parseHostKeys(hostKeys) }) }
+  return {
+url, credentials,
+...(region === undefined ? {} : { region }),
+...(caCertificate === undefined ? {} : { caCertificate }),
+...(hostKeys === undefined ? {} : { hostKeys: parseHostKeys(hostKeys) }) }
 }
 
 /** Accepts the lines of a `.pub` file, of `known_hosts` and of ssh-keyscan. */

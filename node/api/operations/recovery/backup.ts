@@ -46,7 +46,7 @@ const CHUNK_BYTES = 128 * 1024
 export const createBackup = (
   state: State,
   { epoch }: Pick<ConsensusStatus, 'epoch'>,
-  node: LocalNode,
+  node: Pick<LocalNode, 'name' | 'version'>,
   clock: Clock,
 ): AsyncIterable<BackupLine> => {
   const { index, term } = state

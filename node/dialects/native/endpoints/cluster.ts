@@ -15,6 +15,7 @@ import type {
   VersionView,
   WriteResult,
 } from '../schema/api.ts'
+import type { BackupTargetRequest, BackupTargetView } from '../schema/backup-targets.ts'
 import type { FaultRequest } from '../schema/chaos.ts'
 import type { RecoveryKeyCreated } from '../schema/configs.ts'
 import type { MachinesRequest, MachinesView } from '../schema/machines.ts'
@@ -147,7 +148,13 @@ export type ClusterEndpoints = {
 export type RecoveryEndpoints = {
   /** Stream a backup of the cluster state. The read is linearizable unless `consistency` says otherwise. */
   'GET /backup': { id: 'streamBackup'; lines: BackupLine }
-  /** Create the key that decrypts the secrets of a restored backup. The key is returned only once. */
+  /** List the backup targets. Each shows the last backup of the cluster state in it. */
+  'GET /backup-targets': { id: 'listBackupTargets'; json: List<BackupTargetView> }
+  /** Create or replace a backup target. The node first verifies that it can write there. */
+  'POST /backup-targets': { id: 'setBackupTarget'; body: BackupTargetRequest; json: WriteResult }
+  /** Remove a backup target. Its files stay. */
+  'DELETE /backup-targets/:name': { id: 'removeBackupTarget'; json: WriteResult }
+  /** Create the key that opens backup repositories and decrypts the secrets of a restored backup. The key is returned only once. */
   'POST /recovery-key': { id: 'createRecoveryKey'; json: RecoveryKeyCreated }
   /** Give the recovery key to a restored cluster. */
   'POST /unlock': { id: 'unlockSecrets'; body: { key: string }; json: WriteResult }

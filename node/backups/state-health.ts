@@ -1,0 +1,48 @@
+/** Which targets get backups of the cluster's state, how those backups fare, and which volumes await a restore. Pure. */
+import { managedVolumes, type State, VOLUME_KIND } from '../../scheduler/index.ts'
+import {
+  NODES_TARGET,
+  RESTORE_KIND,
+  resolveTargetName,
+  STATE_BACKUP_KIND,
+  type StateBackupRecord,
+  TARGET_KIND,
+} from './records.ts'
+
+export const STATE_BACKUP_EVERY_MS = 3_600_000
+
+export type StateBackup = Partial<StateBackupRecord> & { readonly target: string; readonly isOverdue: boolean }
+
+/** `node` is the name of the destroyed node that had the volume. */
+export type AwaitedVolume = { readonly name: string; readonly node: string; readonly error: string | null }
+
+/** Every target that was set, and the built-in one while a volume's backups go there. */
+export const listStateTargets = (state: State): readonly string[] => {
+  const usesNodes = managedVolumes(state).some(({ spec: { policy }, status }) =>
+    policy?.backup === undefined
+      ? status?.backup?.repositories[0]?.target === NODES_TARGET
+      : resolveTargetName(state, policy.backup.target) === NODES_TARGET,
+  )
+  return [...TARGET_KIND.list(state).map(({ spec }) => spec.name), ...(usesNodes ? [NODES_TARGET] : [])]
+}
+
+/** A backup is overdue when two in a row are missing. */
+export const listStateBackups = (state: State, nowMs: number): readonly StateBackup[] =>
+  RESTORE_KIND.read(state, 'cluster')?.isReadOnly
+    ? []
+    : listStateTargets(state).map(target => {
+        const record = STATE_BACKUP_KIND.read(state, target)
+        const sinceMs = record?.last?.atMs ?? record?.sinceMs ?? TARGET_KIND.get(state, target)?.createdAtMs
+        return { ...record, target, isOverdue: nowMs - (sinceMs ?? nowMs) > 2 * STATE_BACKUP_EVERY_MS }
+      })
+
+/** Lists the volumes that are still bound to a node that was destroyed before the cluster was restored. */
+export const listAwaitedVolumes = (state: State): readonly AwaitedVolume[] => {
+  const record = RESTORE_KIND.read(state, 'cluster')
+  if (record === undefined) return []
+  return VOLUME_KIND.list(state).flatMap(({ spec: { name, node: id } }) => {
+    const node = id === null ? undefined : record.nodes[id]
+    if (node === undefined) return []
+    return [{ name, node, error: record.errors.find(({ volume }) => volume === name)?.message ?? null }]
+  })
+}
