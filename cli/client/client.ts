@@ -34,6 +34,10 @@ import type {
   WorkloadView,
   WriteResult,
 } from '../../node/dialects/native/schema/api.ts'
+import type {
+  BackupTargetRequest,
+  BackupTargetView,
+} from '../../node/dialects/native/schema/backup-targets.ts'
 import type { FaultRequest } from '../../node/dialects/native/schema/chaos.ts'
 import type {
   ConfigRequest,
@@ -275,6 +279,11 @@ export class Client {
     this.#api.write('POST', 'stall-timeout', { waitMs })
   backup = (options: { readonly stale: boolean }): AsyncGenerator<BackupLine> =>
     this.#api.lines('backup', { consistency: options.stale ? 'local' : null })
+  backupTargets = (): Promise<readonly BackupTargetView[]> => this.#api.list('backup-targets')
+  setBackupTarget = (request: BackupTargetRequest): Promise<WriteResult> =>
+    this.#api.write('POST', 'backup-targets', request)
+  removeBackupTarget = (name: string): Promise<WriteResult> =>
+    this.#api.write('DELETE', at`backup-targets/${name}`)
   recovery = (): Promise<RecoveryView> => this.#api.one('recovery')
   recover = (): Promise<RecoveryResult> => this.#api.write('POST', 'recovery')
   leave = (): Promise<WriteResult> => this.#api.write('POST', 'leave')

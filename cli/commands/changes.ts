@@ -67,6 +67,11 @@ export const CHANGES: Readonly<Record<string, Command>> = {
   resume: steer('resume'),
   abort: steer('abort'),
   promote: steer('promote'),
+  'backup-target rm': changeEach({
+    argument: { name: 'target', description: 'backup target name' },
+    examples: ['tutti backup-target rm disk'],
+    apply: (client, name) => client.removeBackupTarget(name),
+  }),
   'service rm': changeEach({
     argument: { name: 'service', description: 'service name', completes: 'service' },
     examples: ['tutti service rm db'],

@@ -92,7 +92,7 @@ const WORKLOADS: readonly Row[] = [
   ...configRows('secret'),
   [
     'secret recovery-key',
-    'create the key that decrypts secrets in backups',
+    'create the key that opens backups and their secrets',
     () => import('./config/recovery-key.ts'),
   ],
   [
@@ -136,7 +136,18 @@ const CLUSTER: readonly Row[] = [
   ['recover', 'recover the cluster after a permanent loss of quorum', () => import('./recovery/recover.ts')],
   ['repair', 'rebuild the damaged log of a stopped node', () => import('./recovery/repair.ts')],
   ['backup', 'back up the cluster state to a file', () => import('./recovery/backup.ts')],
-  ['restore', 'restore a node from a backup, or verify the backup', () => import('./recovery/restore.ts')],
+  [
+    'backup-target set',
+    'send backups to S3, an SFTP server or a directory',
+    () => import('./recovery/target-set.ts'),
+  ],
+  [
+    'backup-target ls',
+    'list backup targets, and the backups of the state',
+    () => import('./recovery/target-ls.ts'),
+  ],
+  ['backup-target rm', 'remove backup targets, and keep their files'],
+  ['restore', 'restore a cluster from a backup, or verify the backup', () => import('./recovery/restore.ts')],
   ['chaos run', 'inject faults and check the cluster’s guarantees', () => import('./chaos/run.ts')],
   ['chaos break', 'inject one fault into one node', () => import('./chaos/break.ts')],
 ]

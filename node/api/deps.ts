@@ -10,6 +10,7 @@ import type { Member } from '../../gossip/index.ts'
 import type { Author, OfferBook, RuntimeKind } from '../../scheduler/index.ts'
 import type { ActorStatus } from '../actor/actor.ts'
 import type { Clock } from '../async/clock.ts'
+import type { Targets } from '../backups/targets/repository.ts'
 import type { VolumeBackups } from '../backups/volumes/volume-backups.ts'
 import type { Chaos } from '../chaos/fault.ts'
 import type { Consensus } from '../consensus/consensus.ts'
@@ -79,6 +80,8 @@ export type ApiDeps = {
   readonly handleVolume?: VolumeHandler | null
   /** Loads this node's service for backups of volumes. Absent if it has none. */
   readonly volumeBackups?: () => Promise<VolumeBackups>
+  /** Loads the access to backup targets. Absent if this node has none. */
+  readonly backupTargets?: () => Promise<Targets>
   /** Opens a session (exec, attach, port-forward and so on) with a container on any node. */
   readonly openSession: OpenSession
   /**

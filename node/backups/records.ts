@@ -109,7 +109,10 @@ export const resolveTargetName = (state: Objects, name: string | undefined): str
   name ?? (TARGET_KIND.get(state, DEFAULT_TARGET) === undefined ? NODES_TARGET : DEFAULT_TARGET)
 
 /** Whether the repository's target still has the same URL, and its node is still a member. */
-export const isReachable = (state: Pick<State, 'objects' | 'nodes'>, { target, url, node }: RepositoryRecord): boolean =>
+export const isReachable = (
+  state: Pick<State, 'objects' | 'nodes'>,
+  { target, url, node }: RepositoryRecord,
+): boolean =>
   url === TARGET_KIND.read(state, target)?.url &&
   (node === undefined || (state.nodes.get(node)?.state ?? 'left') !== 'left')
 
@@ -129,5 +132,7 @@ export const recoveryKeyStateOf = (
   return KEY_KIND.read(state, 'recovery')?.id === id ? 'known' : 'unknown'
 }
 
-export const lacksRecoveryKey = (state: Pick<State, 'objects' | 'cluster'>, { recoveryId }: RepositoryRecord): boolean =>
-  recoveryKeyStateOf(state) === 'known' && recoveryId !== state.cluster?.recoveryKey?.id
+export const lacksRecoveryKey = (
+  state: Pick<State, 'objects' | 'cluster'>,
+  { recoveryId }: RepositoryRecord,
+): boolean => recoveryKeyStateOf(state) === 'known' && recoveryId !== state.cluster?.recoveryKey?.id

@@ -11,7 +11,10 @@ export const sealTarget = async (
   { credentials, ...settings }: TargetSettings,
 ): Promise<TargetRecord> => {
   const values = Object.entries(credentials).map(([key, text]) => [key, Buffer.from(text)])
-  return { ...settings, sealed: await vault.seal(sealedNameOf(TARGET_KIND, name), Object.fromEntries(values)) }
+  return {
+    ...settings,
+    sealed: await vault.seal(sealedNameOf(TARGET_KIND, name), Object.fromEntries(values)),
+  }
 }
 
 /** Builds the command that stores the recovery key, which restic needs to make it a key of each repository. */

@@ -11,7 +11,10 @@ import {
 
 export const STATE_BACKUP_EVERY_MS = 3_600_000
 
-export type StateBackup = Partial<StateBackupRecord> & { readonly target: string; readonly isOverdue: boolean }
+export type StateBackup = Partial<StateBackupRecord> & {
+  readonly target: string
+  readonly isOverdue: boolean
+}
 
 /** `node` is the name of the destroyed node that had the volume. */
 export type AwaitedVolume = { readonly name: string; readonly node: string; readonly error: string | null }

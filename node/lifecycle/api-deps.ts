@@ -29,6 +29,7 @@ export type ApiParts = Pick<
   | 'loopLagMs'
   | 'handleVolume'
   | 'volumeBackups'
+  | 'backupTargets'
   | 'networkProblems'
   | 'stats'
   | 'history'
@@ -77,6 +78,7 @@ const buildDeps = ({ dataDirectory }: NodeConfig, parts: ApiParts): ApiDeps => {
     offers: node.offers,
     vault: node.vault,
     handleVolume: parts.handleVolume ?? null,
+    ...(parts.backupTargets === undefined ? {} : { backupTargets: parts.backupTargets }),
     ...(parts.volumeBackups === undefined ? {} : { volumeBackups: parts.volumeBackups }),
     localLogs: createLogsOf({ runtime, clock, state }),
     stats: parts.stats,

@@ -174,7 +174,15 @@ export const createAdmission = (): Admission => ({
 export const tokenCommand = ({ tokenId: id, secretHash }: Admission, atMs: number): Command => ({
   type: 'token/Create',
   atMs,
-  token: { id, kind: 'join', secretHash, role: 'viewer', labels: {}, uses: 1, expiresAtMs: atMs + ADMISSION_MS },
+  token: {
+    id,
+    kind: 'join',
+    secretHash,
+    role: 'viewer',
+    labels: {},
+    uses: 1,
+    expiresAtMs: atMs + ADMISSION_MS,
+  },
 })
 
 /** Builds the first Raft entry after the backup, which creates the join token. */

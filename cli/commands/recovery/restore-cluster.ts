@@ -20,32 +20,54 @@ const readRecoveryKey = async ({ flags }: Call, { terminal, signal }: CommandCon
   let key: string | null = null
   if (source === '-') key = await terminal.readAll(KEY_BYTES_MAX)
   else if (source?.startsWith('file:')) key = readSecret(source)
-  else if (source === null && terminal.isInputTTY) key = await terminal.ask('recovery key: ', signal, { isHidden: true })
+  else if (source === null && terminal.isInputTTY)
+    key = await terminal.ask('recovery key: ', signal, { isHidden: true })
   if (key?.trim()) return key.trim()
   throw usage('a restore from a backup target requires the recovery key, from a file or standard input', {
     try: '--recovery-key file:secrets.key',
   })
 }
 
-export const fetchFromTarget = async (target: string, call: Call, session: CommandContext): Promise<Fetched> => {
+export const fetchFromTarget = async (
+  target: string,
+  call: Call,
+  session: CommandContext,
+): Promise<Fetched> => {
   const url = /^(s3|sftp):/.test(target) ? target : resolve(target)
   const recoveryKey = await readRecoveryKey(call, session)
   const request = readTargetFlags(url, call.flags, session.settings)
   const snapshot = call.flags.text('snapshot')
-  const fetched = await fetchBackup({ request, recoveryKey, snapshot, clock: systemClock(), signal: session.signal })
+  const fetched = await fetchBackup({
+    request,
+    recoveryKey,
+    snapshot,
+    clock: systemClock(),
+    signal: session.signal,
+  })
   return { ...fetched, recoveryKey }
 }
 
 const formatVolumes = ({ volumes }: Rebuilt, self: string): readonly string[] => {
-  const byNode = Map.groupBy(volumes.filter(volume => volume.hasBackup), volume => volume.node)
+  const byNode = Map.groupBy(
+    volumes.filter(volume => volume.hasBackup),
+    volume => volume.node,
+  )
   const lost = volumes.filter(volume => !volume.hasBackup).map(volume => volume.name)
   return [
-    ...[...byNode].map(([node, own]) => `   a node named ${node} will restore ${own.map(each => each.name).join(', ')}`),
-    ...(lost.length === 0 ? [] : [`!  no backup is known of ${lost.join(', ')}; their pods wait: ${self} help recovery`]),
+    ...[...byNode].map(
+      ([node, own]) => `   a node named ${node} will restore ${own.map(each => each.name).join(', ')}`,
+    ),
+    ...(lost.length === 0
+      ? []
+      : [`!  no backup is known of ${lost.join(', ')}; their pods wait: ${self} help recovery`]),
   ]
 }
 
-export const restoreCluster = async (fetched: Fetched, { flags }: Call, session: CommandContext): Promise<number> => {
+export const restoreCluster = async (
+  fetched: Fetched,
+  { flags }: Call,
+  session: CommandContext,
+): Promise<number> => {
   const directory = resolve(flags.text('data') ?? defaultDataDirectory())
   const name = flags.text('name') ?? nameOfMachine()
   const { recoveryKey } = fetched

@@ -9,7 +9,16 @@ import { factLines } from '../../output/table.ts'
 import { bytes, elapsed } from '../../output/time.ts'
 import { TARGET_OPTIONS } from './target-flags.ts'
 
-const TARGET_FLAGS = ['recoveryKey', 'snapshot', 'readOnly', 'credentials', 'region', 'caCertificate', 'sshKey', 'hostKey']
+const TARGET_FLAGS = [
+  'recoveryKey',
+  'snapshot',
+  'readOnly',
+  'credentials',
+  'region',
+  'caCertificate',
+  'sshKey',
+  'hostKey',
+]
 
 const isTarget = async (source: string): Promise<boolean> =>
   /^(s3|sftp):/.test(source) || (await stat(source).catch(() => null))?.isDirectory() === true
@@ -94,7 +103,11 @@ const restore = async (path: string, file: Buffer, call: Call, session: CommandC
 }
 
 export const command: Command = {
-  arguments: [argument('file', 'file written by tutti backup, or the URL of a backup target', 'one', { completes: 'file' })],
+  arguments: [
+    argument('file', 'file written by tutti backup, or the URL of a backup target', 'one', {
+      completes: 'file',
+    }),
+  ],
   options: [
     option('--verify', 'test the backup in a temporary directory, and change nothing'),
     option('--data <directory>', 'new data directory; may contain the identity.key of a node in the backup', {
@@ -117,7 +130,9 @@ export const command: Command = {
     if (await isTarget(source)) {
       const { fetchFromTarget, restoreCluster } = await import('./restore-cluster.ts')
       const fetched = await fetchFromTarget(source, call, session)
-      return call.flags.is('verify') ? verify(source, fetched.file, session) : restoreCluster(fetched, call, session)
+      return call.flags.is('verify')
+        ? verify(source, fetched.file, session)
+        : restoreCluster(fetched, call, session)
     }
     const path = resolve(source)
     const file = await read(path)

@@ -19,7 +19,11 @@ export const TARGET_OPTIONS = [
   option('--host-key <file>', "SFTP: the server's public key, as ssh-keyscan prints it", file),
 ]
 
-export const readTargetFlags = (url: string, flags: Flags, { environment }: Settings): BackupTargetRequest => {
+export const readTargetFlags = (
+  url: string,
+  flags: Flags,
+  { environment }: Settings,
+): BackupTargetRequest => {
   const read = (name: string): string | undefined => {
     const path = flags.text(name)
     try {
@@ -33,7 +37,9 @@ export const readTargetFlags = (url: string, flags: Flags, { environment }: Sett
   if (credentials !== undefined && !isS3) throw usage('only s3: targets accept --credentials')
   const variables = credentials === undefined ? (isS3 ? environment : {}) : parseEnv(credentials)
   if (variables.AWS_SESSION_TOKEN)
-    throw usage('a backup target requires credentials that do not expire', { why: 'AWS_SESSION_TOKEN is set' })
+    throw usage('a backup target requires credentials that do not expire', {
+      why: 'AWS_SESSION_TOKEN is set',
+    })
   const fields = {
     accessKeyId: variables.AWS_ACCESS_KEY_ID,
     secretAccessKey: variables.AWS_SECRET_ACCESS_KEY,

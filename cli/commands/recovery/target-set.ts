@@ -4,7 +4,9 @@ import { report } from '../../output/report.ts'
 import { readTargetFlags, TARGET_OPTIONS } from './target-flags.ts'
 
 export const command: Command = {
-  arguments: [argument('url', 's3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, or a directory of each node', 'one')],
+  arguments: [
+    argument('url', 's3:https://HOST/BUCKET, sftp:USER@HOST:/PATH, or a directory of each node', 'one'),
+  ],
   options: [
     option('--name <name>', 'name for schedules to refer to; default: "default", for those that name none'),
     ...TARGET_OPTIONS,
@@ -17,7 +19,10 @@ export const command: Command = {
   timeoutMs: 90_000,
   async run({ args: [url = ''], flags }, session) {
     const name = flags.text('name') ?? 'default'
-    const result = await session.client.setBackupTarget({ name, ...readTargetFlags(url, flags, session.settings) })
+    const result = await session.client.setBackupTarget({
+      name,
+      ...readTargetFlags(url, flags, session.settings),
+    })
     await report([{ name, result }], session)
   },
 }

@@ -68,7 +68,11 @@ export const runRestic = async (
   signal?.throwIfAborted()
   const inherited = Object.entries(process.env).filter(([name]) => INHERITED.test(name))
   const env = { ...Object.fromEntries(inherited), RESTIC_PROGRESS_FPS: '2', ...access.env }
-  const child = start([...access.options, ...args], { cwd, env }, args.includes('restore') ? 0 : BACKGROUND_NICE)
+  const child = start(
+    [...access.options, ...args],
+    { cwd, env },
+    args.includes('restore') ? 0 : BACKGROUND_NICE,
+  )
   let cancelKill: (() => void) | undefined
   const interrupt = (): void => {
     if (cancelKill !== undefined) return

@@ -45,7 +45,12 @@ export const validateTarget = (request: TargetRequest): TargetSettings => {
   const address = parseTargetUrl(url)
   const { url: _, region, hostKeys, caCertificate, ...credentials } = request
   const options = [
-    { name: 'an access key id', value: credentials.accessKeyId, type: 's3', from: 'set AWS_ACCESS_KEY_ID, or add --credentials FILE' },
+    {
+      name: 'an access key id',
+      value: credentials.accessKeyId,
+      type: 's3',
+      from: 'set AWS_ACCESS_KEY_ID, or add --credentials FILE',
+    },
     {
       name: 'a secret key',
       value: credentials.secretAccessKey,
@@ -70,10 +75,12 @@ export const validateTarget = (request: TargetRequest): TargetSettings => {
       throw invalid(`${name} must be text of at most ${TEXT_LENGTH_MAX} characters`)
   }
   return {
-url, credentials,
-...(region === undefined ? {} : { region }),
-...(caCertificate === undefined ? {} : { caCertificate }),
-...(hostKeys === undefined ? {} : { hostKeys: parseHostKeys(hostKeys) }) }
+    url,
+    credentials,
+    ...(region === undefined ? {} : { region }),
+    ...(caCertificate === undefined ? {} : { caCertificate }),
+    ...(hostKeys === undefined ? {} : { hostKeys: parseHostKeys(hostKeys) }),
+  }
 }
 
 /** Accepts the lines of a `.pub` file, of `known_hosts` and of ssh-keyscan. */

@@ -19,14 +19,24 @@ export type FetchRequest = {
 }
 
 /** `target` is the name that the target had in the cluster. */
-export type FetchedBackup = { readonly file: Buffer; readonly target: string; readonly settings: TargetSettings }
+export type FetchedBackup = {
+  readonly file: Buffer
+  readonly target: string
+  readonly settings: TargetSettings
+}
 
 type Snapshot = { readonly id: string; readonly time: string; readonly tags?: readonly string[] }
 
 /** An error lists this many of the newest snapshots. */
 const LISTED_MAX = 10
 
-export const fetchBackup = async ({ request, recoveryKey, snapshot: id, clock, signal }: FetchRequest): Promise<FetchedBackup> => {
+export const fetchBackup = async ({
+  request,
+  recoveryKey,
+  snapshot: id,
+  clock,
+  signal,
+}: FetchRequest): Promise<FetchedBackup> => {
   const settings = validateTarget(request)
   await readResticVersion()
   const scratch = await mkdtemp(join(tmpdir(), 'tutti-restore-'))
@@ -44,7 +54,9 @@ export const fetchBackup = async ({ request, recoveryKey, snapshot: id, clock, s
       .sort((a, b) => Date.parse(b.time) - Date.parse(a.time))
     const chosen = snapshots.find(each => each.id.startsWith(id ?? ''))
     if (chosen === undefined) {
-      const listed = snapshots.slice(0, LISTED_MAX).map(each => `${each.id.slice(0, 8)} (${each.time.slice(0, 19)})`)
+      const listed = snapshots
+        .slice(0, LISTED_MAX)
+        .map(each => `${each.id.slice(0, 8)} (${each.time.slice(0, 19)})`)
       throw notFound({
         message: `${settings.url} has no backup ${id ?? "of a cluster's state"}`,
         ...(listed.length === 0 ? {} : { why: `the newest are ${listed.join(', ')}` }),

@@ -40,7 +40,8 @@ export const runRecoveryLoop = async (parts: RecoveryParts): Promise<void> => {
     const keys = new Set(tasks.map(({ key }) => key))
     for (const key of retries.keys()) if (!keys.has(key)) retries.delete(key)
     for (const task of tasks)
-      if (!busyLanes.has(task.lane) && (retries.get(task.key)?.dueMs ?? 0) <= clock.monotonicMs()) void run(task)
+      if (!busyLanes.has(task.lane) && (retries.get(task.key)?.dueMs ?? 0) <= clock.monotonicMs())
+        void run(task)
     await pause(clock, CHECK_MS, stopped)
   }
 }

@@ -90,7 +90,9 @@ const advance = async (
 
   const members = [...state.nodes.values()].filter(node => node.state !== 'left')
   const nodes = {
-    ...Object.fromEntries(listAwaitedVolumes(state).map(each => [VOLUME_KIND.get(state, each.name)!.spec.node, each.node])),
+    ...Object.fromEntries(
+      listAwaitedVolumes(state).map(each => [VOLUME_KIND.get(state, each.name)!.spec.node, each.node]),
+    ),
     ...Object.fromEntries(members.map(node => [node.id, node.name])),
   }
   // The node replaces these properties when it starts. It counts as dead until then, so that it gets no pods.

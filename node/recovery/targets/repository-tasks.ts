@@ -2,12 +2,12 @@
 import {
   isReachable,
   lacksRecoveryKey,
+  NODES_TARGET,
   REPOSITORY_KIND,
   RESTORE_KIND,
   STATE_BACKUP_KIND,
   STATE_PATH,
   TARGET_KIND,
-  NODES_TARGET,
 } from '../../backups/records.ts'
 import { listStateTargets } from '../../backups/state-health.ts'
 import { writeRecord } from '../../backups/targets/vault-keys.ts'

@@ -20,7 +20,9 @@ export const startDisasterRecovery = (parts: Omit<RecoveryParts, 'stopped'>): ((
     unsubscribe()
     import('./loop.ts')
       .then(({ runRecoveryLoop }) => runRecoveryLoop({ ...parts, stopped: stopped.signal }))
-      .catch((thrown: unknown) => log.error('backups of the state have stopped', { error: messageOf(thrown) }))
+      .catch((thrown: unknown) =>
+        log.error('backups of the state have stopped', { error: messageOf(thrown) }),
+      )
   }
   const unsubscribe = consensus.subscribe(check)
   check()

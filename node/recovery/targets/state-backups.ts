@@ -42,7 +42,8 @@ const attempt = async (parts: RecoveryParts, target: string): Promise<void> => {
   const { consensus, clock, stopped } = parts
   const read = (): StateBackupRecord =>
     STATE_BACKUP_KIND.read(consensus.state(), target) ?? { sinceMs: clock.wallMs() }
-  const write = (record: StateBackupRecord) => writeRecord(parts, putRecord(STATE_BACKUP_KIND, target, record))
+  const write = (record: StateBackupRecord) =>
+    writeRecord(parts, putRecord(STATE_BACKUP_KIND, target, record))
   const timeout = AbortSignal.timeout(ATTEMPT_MS_MAX)
   const signal = AbortSignal.any([stopped, timeout])
   let repository: Repository | undefined
@@ -56,7 +57,11 @@ const attempt = async (parts: RecoveryParts, target: string): Promise<void> => {
     )
   } catch (thrown) {
     const { code, message, why } = failureOf(thrown, 'E_BACKUP_FAILED')
-    const failure = { atMs: clock.wallMs(), code, message: why === undefined ? message : `${message}: ${why}` }
+    const failure = {
+      atMs: clock.wallMs(),
+      code,
+      message: why === undefined ? message : `${message}: ${why}`,
+    }
     const known = read().failure
     if (!stopped.aborted && (known?.code !== code || failure.atMs - known.atMs > HOUR_MS))
       await write({ ...read(), failure })
@@ -83,7 +88,9 @@ const backUp = async (parts: RecoveryParts, repository: Repository, signal: Abor
   let id: unknown
   try {
     await mkdir(cwd, { recursive: true, mode: 0o700 })
-    await writeFile(join(cwd, STATE_FILE), encodeBackup({ header, state: Buffer.concat(chunks) }), { mode: 0o600 })
+    await writeFile(join(cwd, STATE_FILE), encodeBackup({ header, state: Buffer.concat(chunks) }), {
+      mode: 0o600,
+    })
     const flags = ['--json', '--force', '--host', repository.host, '--tag', `${TARGET_TAG}${target}`]
     await repository.run(['backup', ...flags, STATE_FILE], {
       cwd,

@@ -181,6 +181,10 @@ const SAMPLES: { readonly [Route in keyof typeof ACCESS]: Sample } = {
   'GET /tokens': {},
   'GET /audit': {},
   'GET /backup': {},
+  'GET /backup-targets': {},
+  // A valid target would need restic.
+  'POST /backup-targets': { body: { url: 'backups' }, status: 400 },
+  'DELETE /backup-targets/:name': { path: '/backup-targets/disk', status: 404 },
   'POST /workloads': { body: { spec: webFile(2) } },
   'POST /workloads/:name/scale': { path: '/workloads/web/scale', body: { count: 1 } },
   'POST /workloads/:name/stop': { path: '/workloads/web/stop', body: {} },

@@ -109,6 +109,10 @@ export const ACCESS = {
   'GET /audit': admin,
   // A backup contains the cluster's key.
   'GET /backup': { ...admin, grant: 'secrets' },
+  'GET /backup-targets': clusterViewer,
+  // A target receives the data of all namespaces.
+  'POST /backup-targets': { ...admin, grant: 'secrets' },
+  'DELETE /backup-targets/:name': { ...admin, grant: 'secrets' },
   // These routes have further checks: recovery is for the local admin only, and readmission for the member itself.
   'POST /recovery': admin,
   'POST /readmission': admin,

@@ -1,6 +1,12 @@
 /** Operations on backup targets. Credentials are encrypted before they enter the Raft log, and no result contains them. */
 import { managedVolumes, protocolLevel, type State } from '../../../../scheduler/index.ts'
-import { DEFAULT_TARGET, NODES_TARGET, putRecord, RESTORE_KIND, TARGET_KIND } from '../../../backups/records.ts'
+import {
+  DEFAULT_TARGET,
+  NODES_TARGET,
+  putRecord,
+  RESTORE_KIND,
+  TARGET_KIND,
+} from '../../../backups/records.ts'
 import { sealTarget } from '../../../backups/sealing.ts'
 import { listAwaitedVolumes } from '../../../backups/state-health.ts'
 import type { TargetRequest } from '../../../backups/targets/settings.ts'
@@ -28,8 +34,18 @@ export const backupTargetOperations = (deps: OperationDeps) => ({
     const previousUrl = TARGET_KIND.read(state, name)?.url ?? null
     const timeout = AbortSignal.timeout(VERIFY_MS_MAX)
     await (await deps.backupTargets()).verify(name, settings, AbortSignal.any([call.signal, timeout]))
-    const index = await submit(deps, call, putRecord(TARGET_KIND, name, await sealTarget(deps.vault, name, settings)))
-    return { index, changed: true, url: settings.url, previousUrl, warnings: warningsOf(deps.gateway.state(), name) }
+    const index = await submit(
+      deps,
+      call,
+      putRecord(TARGET_KIND, name, await sealTarget(deps.vault, name, settings)),
+    )
+    return {
+      index,
+      changed: true,
+      url: settings.url,
+      previousUrl,
+      warnings: warningsOf(deps.gateway.state(), name),
+    }
   }),
   /** Leaves the target's files as they are. */
   remove: operation('remove backup targets', WRITER, async (call, { name }: Named) => {
@@ -38,15 +54,22 @@ export const backupTargetOperations = (deps: OperationDeps) => ({
     if (TARGET_KIND.get(state, name) === undefined)
       throw notFound({ message: `there is no backup target ${name}`, try: 'tutti backup-target ls' })
     checkUnused(state, name)
-    const index = await submit(deps, call, { type: 'object/Remove', key: TARGET_KIND.key(name), checkIndex: null })
+    const index = await submit(deps, call, {
+      type: 'object/Remove',
+      key: TARGET_KIND.key(name),
+      checkIndex: null,
+    })
     return { index, changed: true }
   }),
 })
 
 const checkName = (name: string): void => {
-  if (name === NODES_TARGET) throw invalid(`the backup target ${NODES_TARGET} is built in, and cannot be changed`)
+  if (name === NODES_TARGET)
+    throw invalid(`the backup target ${NODES_TARGET} is built in, and cannot be changed`)
   if (!NAME.test(name))
-    throw invalid('the name of a backup target has up to 63 characters of a-z, 0-9 and -, and starts with a letter')
+    throw invalid(
+      'the name of a backup target has up to 63 characters of a-z, 0-9 and -, and starts with a letter',
+    )
 }
 
 const checkAddition = (state: State, name: string, url: string): void => {
@@ -59,7 +82,10 @@ const checkAddition = (state: State, name: string, url: string): void => {
   if (others.length >= TARGETS_MAX) throw conflict(`a cluster has at most ${TARGETS_MAX} backup targets`)
   const twin = others.find(row => TARGET_KIND.documentOf(row)?.url === url)
   if (twin !== undefined)
-    throw conflict({ message: `the backup target ${twin.spec.name} has this URL already`, try: 'another path' })
+    throw conflict({
+      message: `the backup target ${twin.spec.name} has this URL already`,
+      try: 'another path',
+    })
 }
 
 const checkUnused = (state: State, name: string): void => {

@@ -43,7 +43,13 @@ export const recoveryRoutes = (deps: DialectDeps): readonly Route[] => {
   ]
 }
 
-const TARGET_TEXTS = ['accessKeyId', 'secretAccessKey', 'region', 'caCertificate', 'sshKey'] satisfies (keyof BackupTargetRequest)[]
+const TARGET_TEXTS = [
+  'accessKeyId',
+  'secretAccessKey',
+  'region',
+  'caCertificate',
+  'sshKey',
+] satisfies (keyof BackupTargetRequest)[]
 
 const targetRoutes = (deps: DialectDeps): readonly Route[] => {
   const { list, set, remove } = deps.operations.backupTargets
@@ -58,17 +64,23 @@ const targetRoutes = (deps: DialectDeps): readonly Route[] => {
       const { url, previousUrl, warnings, ...result } = await set.run(callOf(request), {
         name,
         url: fields.text('url'),
-        ...Object.fromEntries(TARGET_TEXTS.filter(key => fields.has(key)).map(key => [key, fields.text(key)])),
+        ...Object.fromEntries(
+          TARGET_TEXTS.filter(key => fields.has(key)).map(key => [key, fields.text(key)]),
+        ),
         ...(fields.has('hostKeys') ? { hostKeys: fields.texts('hostKeys') } : {}),
       })
-      const moved = previousUrl === null || previousUrl === url ? [] : [`earlier backups stay in ${previousUrl}`]
+      const moved =
+        previousUrl === null || previousUrl === url ? [] : [`earlier backups stay in ${previousUrl}`]
       const lines = [`the backup target ${name} is ${url}, and accepts writes`, ...moved, ...warnings]
       return written({ ...result, message: lines.join('\n') })
     }),
     route('DELETE', '/backup-targets/:name', remove.access, async (request, { name = '' }) => {
       const result = await remove.run(callOf(request), { name })
       const next = name === DEFAULT_TARGET ? `; the default is now ${NODES_TARGET}` : ''
-      return written({ ...result, message: `the backup target ${name} is removed, and its files stay${next}` })
+      return written({
+        ...result,
+        message: `the backup target ${name} is removed, and its files stay${next}`,
+      })
     }),
   ]
 }

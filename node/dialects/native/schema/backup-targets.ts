@@ -32,5 +32,9 @@ export type BackupTargetView = {
   readonly isStateOverdue: boolean
   readonly warnings: readonly string[]
   /** In a cluster that was restored from this target: the volumes that are not back yet, and the node that each awaits. */
-  readonly awaitedVolumes: readonly { readonly name: string; readonly node: string; readonly error: string | null }[]
+  readonly awaitedVolumes: readonly {
+    readonly name: string
+    readonly node: string
+    readonly error: string | null
+  }[]
 }

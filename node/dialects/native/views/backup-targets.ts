@@ -18,15 +18,22 @@ import type { BackupTargetView } from '../schema/backup-targets.ts'
 export const backupTargetViews = (state: State, nowMs: number): readonly BackupTargetView[] =>
   [...TARGET_KIND.list(state).map(({ spec }) => spec.name), NODES_TARGET].map(name => {
     const repositories = listRepositories(state).filter(({ target }) => target === name)
-    const { last, failure, isOverdue } = listStateBackups(state, nowMs).find(each => each.target === name) ?? {}
+    const { last, failure, isOverdue } =
+      listStateBackups(state, nowMs).find(each => each.target === name) ?? {}
     const isDefault = resolveTargetName(state, undefined) === name
     const restore = RESTORE_KIND.read(state, 'cluster')
     const count = (what: string, { length }: readonly unknown[]) =>
       length === 0 ? [] : [`${what} ${length} of the repositories of ${name}`]
     const warnings = [
       ...(isDefault || repositories.length > 0 ? warningsOf(state, name) : []),
-      ...count('the recovery key does not yet open', repositories.filter(each => lacksRecoveryKey(state, each))),
-      ...count('a replaced recovery key still opens', repositories.filter(each => each.hasOldKeys)),
+      ...count(
+        'the recovery key does not yet open',
+        repositories.filter(each => lacksRecoveryKey(state, each)),
+      ),
+      ...count(
+        'a replaced recovery key still opens',
+        repositories.filter(each => each.hasOldKeys),
+      ),
       ...(restore?.isReadOnly ? ['this cluster was restored with --read-only, and writes no backups'] : []),
     ]
     return {
@@ -36,7 +43,9 @@ export const backupTargetViews = (state: State, nowMs: number): readonly BackupT
       volumeCount: new Set(repositories.flatMap(({ path }) => (path === STATE_PATH ? [] : path))).size,
       nodes: [...new Set(repositories.flatMap(({ node }) => (node ? nameOfNode(state, node) : [])))].sort(),
       stateBackup: last ? { id: last.id, at: isoTime(last.atMs) } : null,
-      stateFailure: failure ? { at: isoTime(failure.atMs), code: failure.code, message: failure.message } : null,
+      stateFailure: failure
+        ? { at: isoTime(failure.atMs), code: failure.code, message: failure.message }
+        : null,
       isStateOverdue: isOverdue ?? false,
       warnings,
       awaitedVolumes: restore?.target === name ? listAwaitedVolumes(state) : [],
