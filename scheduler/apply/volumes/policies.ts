@@ -63,7 +63,9 @@ const policiesByVolume = (
   )
 
 const findDeclaredPolicy = (tables: Tables, volume: string): VolumePolicy | undefined => {
-  for (const { spec } of tables.workloads.values()) {
+  for (const { spec, owner } of tables.workloads.values()) {
+    // A run of a schedule has only a copy of its template's declaration.
+    if (owner?.startsWith('workload/')) continue
     const policy = spec.volumePolicies && policiesByVolume(tables, spec).get(volume)
     if (policy !== undefined) return policy
   }

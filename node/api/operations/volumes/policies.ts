@@ -36,10 +36,13 @@ const mounts = ({ name, pod }: WorkloadSpec, volume: string): boolean =>
     mounts.some(({ source }) => 'volume' in source && volumeNameOf(name, slotOf(volume), source) === volume),
   )
 
-/** Lists the workloads that declare a policy for the volume, which need not exist yet. */
+/**
+ * Lists the workloads that declare a policy for the volume, which need not exist yet. A run of a schedule has only a
+ * copy of its template's declaration, so it does not count.
+ */
 const findDeclarations = ({ workloads }: State, volume: string) =>
-  [...workloads.values()].flatMap(({ spec: { name, volumePolicies = [] } }) =>
-    volumePolicies
+  [...workloads.values()].flatMap(({ owner, spec: { name, volumePolicies = [] } }) =>
+    (owner?.startsWith('workload/') ? [] : volumePolicies)
       .filter(declared => volumeNameOf(name, slotOf(volume), declared) === volume)
       .map(({ policy }) => ({ workload: name, policy })),
   )

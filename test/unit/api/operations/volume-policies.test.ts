@@ -114,6 +114,22 @@ test('a second source with another policy is rejected', async () => {
   assert.equal([policyOf('one'), policyOf('three')], [DAILY, HOURLY])
 })
 
+test('the retained runs of a schedule do not hold on to its previous policy', async () => {
+  const schedule = (fields: object) => {
+    const containers = [{ image: 'postgres', mounts: [{ path: '/data', volume: 'reports', ...fields }] }]
+    return send('POST', '/tutti/v1/workloads', {
+      spec: { name: 'report', schedule: '0 3 1 1 *', pod: { containers } },
+    })
+  }
+  await must(schedule({ backup: 'daily' }))
+  await must(send('POST', '/tutti/v1/workloads/report/run', {}))
+  assert.equal(policyOf('reports'), DAILY)
+  await must(schedule({ backup: 'hourly' }))
+  assert.equal(policyOf('reports'), HOURLY)
+  await must(schedule({}))
+  assert.is(policyOf('reports'), undefined)
+})
+
 test('an unknown target, schedule, time zone or container is rejected', async () => {
   await must(apply('checked', {}))
   const cases = [
