@@ -23,6 +23,7 @@ import { createLeaving } from './presence/leave.ts'
 import { createRegistration } from './presence/register.ts'
 import { withPortConflicts } from './runtime/ports-in-use.ts'
 import { createVault } from './secrets/vault.ts'
+import { withVolumeGate } from './volumes/gate.ts'
 
 export const assembleNode = async (parts: NodeParts): Promise<AssembledNode> => {
   const { id, clock, transport, log } = parts
@@ -107,11 +108,12 @@ export const assembleNode = async (parts: NodeParts): Promise<AssembledNode> => 
       },
     }),
   )
-  const { readListening } = parts
+  const { readListening, checkVolumeFiles: checkFiles = async () => undefined } = parts
+  const gated = withVolumeGate(parts.runtime, { self: id, state: consensus.state, checkFiles })
   const runtime =
     readListening === undefined
-      ? parts.runtime
-      : withPortConflicts(parts.runtime, { self: id, state: consensus.state, readListening })
+      ? gated
+      : withPortConflicts(gated, { self: id, state: consensus.state, readListening })
   const createAgent = () =>
     agentActor({
       self: id,

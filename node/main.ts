@@ -37,7 +37,7 @@ import { reportFailures } from './presence/report-failures.ts'
 import { detectRuntime } from './runtime/detect.ts'
 import { connectStats, recordHistory } from './stats/connect.ts'
 import { reachableUrl } from './transport/host-port.ts'
-import { connectVolumes } from './volumes/connect.ts'
+import { connectVolumes, type Volumes } from './volumes/connect.ts'
 
 export { systemClock } from './async/clock.ts'
 export { resolveConfig } from './config.ts'
@@ -114,7 +114,12 @@ const run = async (resources: NodeResources, ended: RunningNode['ended']): Promi
   const state = (): State => node.consensus.state()
   const local = { self: facts.id, dataDirectory, runtime, transport, clock, log }
   const { stats, measure } = connectStats({ ...local, state })
-  const node: AssembledNode = await assembleNode(buildRealParts(resources, runtime, measure))
+  // The agent may start a pod before the volumes are connected.
+  const connected = Promise.withResolvers<Volumes>()
+  const node: AssembledNode = await assembleNode({
+    ...buildRealParts(resources, runtime, measure),
+    checkVolumeFiles: async name => (await connected.promise).checkFiles(name),
+  })
   const { consensus } = node
   let hasFailed = false
   void ended.then(reason => {
@@ -139,7 +144,8 @@ const run = async (resources: NodeResources, ended: RunningNode['ended']): Promi
     opened.splice(1, 0, () => forgetMembership(dataDirectory))
     clock.after(LEAVE_REPLY_MS, () => end(null))
   }
-  const volumes = await connectVolumes({ ...local, consensus })
+  const volumes = await connectVolumes({ ...local, consensus, configs: node.vault })
+  connected.resolve(volumes)
   opened.push(() => volumes.stop())
   const backups = connectTargets({ ...local, consensus, vault: node.vault })
   opened.push(backups.stop)

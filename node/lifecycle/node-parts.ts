@@ -55,6 +55,8 @@ export type NodeParts = {
    * without these details.
    */
   readonly readListening?: ReadListening
+  /** Throws if this node's disk has lost the files of a volume that has a standby copy. Called before a container starts. */
+  readonly checkVolumeFiles?: (name: string) => Promise<void>
   readonly prober: Prober
   /** A watchdog that kills pods whose lease has expired. If absent, leases are enforced only while the daemon runs. */
   readonly guard?: PodGuard

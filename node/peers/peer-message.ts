@@ -19,7 +19,7 @@ import {
   when,
 } from './shape.ts'
 import { nodeUse } from './stats-message.ts'
-import { volumeHere, volumeQuestion } from './volume-message.ts'
+import { replicationReplies, volumeHere, volumeQuestion } from './volume-message.ts'
 
 /** A `Caller` without `via`, which the receiver takes from the authenticated connection. */
 const caller = fields(
@@ -107,6 +107,7 @@ const response = messages({
     isBusy: flag,
   }),
   volumes: fields({ volumes: list(volumeHere) }),
+  ...replicationReplies,
   volume: fields({
     /**
      * Whether the action succeeded. For `confirm`: whether the responding node's files replace those of the calling

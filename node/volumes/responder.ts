@@ -4,11 +4,12 @@
  */
 
 import { createHash } from 'node:crypto'
-import { isEnded, type NodeId, type State, volumeKey } from '../../scheduler/index.ts'
+import { isEnded, type NodeId, type State, VOLUME_KIND, volumeKey } from '../../scheduler/index.ts'
 import { Failure } from '../diagnostics/errors.ts'
 import { piecesOf } from '../peers/forward-handler.ts'
-import type { PeerReply } from '../peers/peer-message.ts'
+import type { PeerReply, VolumeCall } from '../peers/peer-message.ts'
 import type { VolumeHandler } from '../peers/volume-handler.ts'
+import type { ReplicationQuestion } from '../peers/volume-message.ts'
 import type { VolumeStore } from '../runtime/pod-sandbox.ts'
 import type { Copies } from './copies.ts'
 
@@ -21,6 +22,9 @@ export type VolumesHereDeps = {
   state(): State
   /** A read barrier: resolves when the local replica has every previously acknowledged write. */
   refresh(timeoutMs: number): Promise<unknown>
+  /** Throws if this node's disk has lost the volume's files. */
+  checkFiles(name: string): Promise<void>
+  answerOther(call: ReplicationQuestion): Promise<PeerReply>
 }
 
 /** Returns the id of a pod on the node that may still write to the volume, or null. */
@@ -35,6 +39,11 @@ const volumeOf = ({ objects }: Pick<State, 'objects'>, name: string) => {
   return spec?.type === 'volume' ? spec : null
 }
 
+type StoreCall = Extract<VolumeCall, { readonly action: 'read' | 'remove' | 'confirm' }>
+
+const isStoreCall = (call: VolumeCall): call is StoreCall =>
+  call.action === 'read' || call.action === 'remove' || call.action === 'confirm'
+
 export const createVolumeHandler = (deps: VolumesHereDeps): VolumeHandler => {
   const { self, store, copies } = deps
 
@@ -47,6 +56,9 @@ export const createVolumeHandler = (deps: VolumesHereDeps): VolumeHandler => {
     if (volume?.node !== self || volume.movingTo !== from)
       throw refuse(name, 'it is not moving to the requesting node')
     if (userOnNode(deps.state(), name, self) !== null) throw refuse(name, 'a pod still uses it')
+    const { pending, standbys = [] } = VOLUME_KIND.get(deps.state(), name)?.status ?? {}
+    if (pending !== undefined) throw refuse(name, 'its files are being replaced')
+    if (standbys.some(({ copy }) => copy !== undefined)) await deps.checkFiles(name)
     // A volume that no pod has written to may have no files yet.
     await store.create(name)
     const hash = createHash('sha256')
@@ -69,6 +81,7 @@ export const createVolumeHandler = (deps: VolumesHereDeps): VolumeHandler => {
   return async function* (call, from) {
     if (call.action === 'list')
       return yield { type: 'volumes', volumes: await store.list({ isQuick: call.isQuick === true }) }
+    if (!isStoreCall(call)) return yield await deps.answerOther(call)
     await deps.refresh(BARRIER_TIMEOUT_MS)
     const { action, name } = call
     if (action === 'read') return yield* read(name, from)

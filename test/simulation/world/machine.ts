@@ -21,7 +21,7 @@ import type { Features } from './features.ts'
 import type { SimulatedMulticast } from './multicast.ts'
 import { createVirtualGuard, type VirtualGuard } from './pod-guard.ts'
 import { virtualProber } from './prober.ts'
-import { serveVolumes, type VolumeDisk } from './volumes.ts'
+import { createVolumeDisk, serveVolumes, type VolumeDisk } from './volumes.ts'
 
 /** One run of the daemon. `life` counts the runs, and `node` is null until the daemon has read its disk. */
 export type Program = {
@@ -89,7 +89,7 @@ export class Machine {
   readonly #machineClock: Clock
   #knownPeers: ReadonlyMap<string, readonly string[]> = new Map()
   #lifeCount = 0
-  readonly #volumeDisk: VolumeDisk = { copies: '' }
+  #volumeDisk: VolumeDisk | null = null
 
   constructor(parts: MachineParts) {
     const { position, timeline, rng } = parts
@@ -198,7 +198,7 @@ export class Machine {
         if (this.#parts.features.hasVolumeMoves) {
           const { clock, id: self } = this
           const { consensus } = node
-          stopMoves = serveVolumes({ self, runtime, consensus, transport, clock, log }, this.#volumeDisk)
+          stopMoves = serveVolumes({ self, runtime, consensus, transport, clock, log }, this.volumeDisk).stop
         }
         watcher.assembled(this, program)
       },
@@ -206,6 +206,11 @@ export class Machine {
         if (this.program === program) watcher.failed(this, thrown)
       },
     )
+  }
+
+  get volumeDisk(): VolumeDisk {
+    this.#volumeDisk ??= createVolumeDisk(this.host.volumes)
+    return this.#volumeDisk
   }
 
   /** Starts multicast discovery, like the real daemon. */

@@ -13,6 +13,7 @@ import type { PeerApi } from '../../../node/peers/peer-api.ts'
 import type { VolumeHandler } from '../../../node/peers/volume-handler.ts'
 import { createVolumeStore } from '../../../node/runtime/process/volumes.ts'
 import { openCopies } from '../../../node/volumes/copies.ts'
+import { createVolumeLocks } from '../../../node/volumes/locks.ts'
 import { startVolumeMover } from '../../../node/volumes/mover.ts'
 import { createVolumeHandler } from '../../../node/volumes/responder.ts'
 import type { Command, NodeId, ObjectSpec, State } from '../../../scheduler/index.ts'
@@ -22,6 +23,11 @@ import { until } from '../../harness/run-command.ts'
 const ASH = 'ash' as NodeId
 const BIRCH = 'birch' as NodeId
 const WITHIN_MS = 20_000
+const WITHOUT_REPLICATION = {
+  refresh: async () => undefined,
+  checkFiles: async () => undefined,
+  answerOther: () => Promise.reject(new Failure('E_INVALID', 'unknown call')),
+}
 
 class Nodes {
   readonly directory = mkdtempSync(join(tmpdir(), 'tutti-mover-'))
@@ -51,6 +57,7 @@ class Nodes {
         nodes: new Map([ASH, BIRCH].map(id => [id, { id, name: id, state: 'alive' }])),
       }) as unknown as State,
     barrier: async () => 1,
+    subscribe: () => () => undefined,
     submit: async (command: Command) => {
       assert.ok(
         command.type === 'object/Put' && command.spec.type === 'volume',
@@ -84,12 +91,23 @@ class Nodes {
       store,
       copies,
       state: () => consensus.state(),
-      refresh: async () => undefined,
+      ...WITHOUT_REPLICATION,
     })
     this.#responders.set(self, answer)
     const peers = { volume: (...args) => this.#call(self, ...args) } as Pick<PeerApi, 'volume'>
     this.#stops.push(
-      startVolumeMover({ self, store, copies, consensus, peers, clock: this.#clock, log: silentLog }),
+      startVolumeMover({
+        self,
+        store,
+        copies,
+        consensus,
+        peers,
+        clock: this.#clock,
+        log: silentLog,
+        locks: createVolumeLocks(),
+        receive: (_, byTar) => byTar(),
+        hasDiverged: async () => false,
+      }),
     )
   }
 
@@ -202,7 +220,7 @@ test('a node neither sends nor removes a volume for a peer that the state does n
     store: createVolumeStore(join(nodes.directory, ASH)),
     copies: await openCopies(join(nodes.directory, ASH)),
     state: () => nodes.consensus.state(),
-    refresh: async () => undefined,
+    ...WITHOUT_REPLICATION,
   })
   const request = async (action: 'read' | 'remove') => {
     for await (const reply of answer({ type: 'volume', action, name: 'data' }, BIRCH, signal)) return reply

@@ -1,5 +1,12 @@
 /** Plans the move of a volume to another node: returns the spec to write, or throws if the move cannot start. */
-import { isEnded, type Node, type ObjectSpec, type State, slotKey } from '../../../../scheduler/index.ts'
+import {
+  isEnded,
+  isPlainVolume,
+  type Node,
+  type ObjectSpec,
+  type State,
+  slotKey,
+} from '../../../../scheduler/index.ts'
 import { conflict, type Failure, invalid } from '../../../diagnostics/errors.ts'
 
 export type VolumeSpec = Extract<ObjectSpec, { readonly type: 'volume' }>
@@ -8,7 +15,7 @@ export type VolumeSpec = Extract<ObjectSpec, { readonly type: 'volume' }>
 export type PlannedMove = { readonly desired: VolumeSpec | null; readonly message: string }
 
 /**
- * With `isForced`, a volume whose node has left the cluster is moved without its files. Throws E_CONFLICT or E_INVALID.
+ * With `isForced`, a volume whose node has left the cluster is moved without its files, and a volume with mount options may move. Throws E_CONFLICT or E_INVALID.
  */
 export const planMove = (
   state: State,
@@ -44,6 +51,11 @@ export const planMove = (
     throw noFiles(name, {
       why: `they are on node ${home.name}, which is ${home.state}`,
       try: 'wait for that node: tutti nodes',
+    })
+  if (!isPlainVolume(spec) && !isForced)
+    throw noFiles(name, {
+      why: 'the volume has a driver or mount options, so its files are not in a directory that Tutti manages',
+      try: `copy them yourself, then: tutti volume move --force ${name} ${to.name}`,
     })
   const users = usersOf(state, name)
   const waiting = users.length === 0 ? '' : `; until then ${users.join(', ')} cannot run`

@@ -20,7 +20,6 @@ import { checkCaller, isOwn, ownName } from '../../requests/access.ts'
 import { requireNode } from '../../requests/names.ts'
 import {
   type Call,
-  CLUSTER_OPERATOR,
   HOST_ACCESS,
   OPERATOR,
   type OperationDeps,
@@ -31,8 +30,9 @@ import {
   type Written,
 } from '../operation.ts'
 import { checkMesosVolume, isVolumeHiddenFrom } from '../tenancy/mesos-volumes.ts'
-import { planMove, usersOf, type VolumeSpec } from './move.ts'
+import { usersOf, type VolumeSpec } from './move.ts'
 import { checkVolumePolicy, describePolicy, patchPolicy } from './policies.ts'
+import { transferOperations } from './transfers.ts'
 
 /** If a node takes longer, its volumes are listed without sizes and paths. */
 const LIST_TIMEOUT_MS = 3_000
@@ -260,18 +260,6 @@ export const volumeOperations = (deps: OperationDeps) => {
     return { index, changed: true, message: `volume ${name} removed, ${files}` }
   }
 
-  const move = async (
-    call: Call,
-    { name, to, isForced }: Named & { readonly to: string; readonly isForced: boolean },
-  ): Promise<VolumeChange> => {
-    const state = await readForWrite(deps, call)
-    const { spec, modifiedIndex: checkIndex } = requireVolume(state, name)
-    const { desired, message } = planMove(state, spec, { to: requireNode(state, to), isForced })
-    return desired === null
-      ? { index: state.index, changed: false, message }
-      : put(call, desired, { checkIndex, message })
-  }
-
   /** Throws E_CONFLICT if the volume has meanwhile been bound to another node. */
   const settle = async (
     call: Call,
@@ -302,8 +290,7 @@ export const volumeOperations = (deps: OperationDeps) => {
     settle: operation('create volumes', OPERATOR, settle),
     /** Removes a volume and its files. */
     remove: operation('remove volumes', OPERATOR, remove),
-    /** Starts a move. The target node copies the files, and resumes after an interruption. */
-    move: operation('move volumes', CLUSTER_OPERATOR, move),
+    ...transferOperations(deps, callNode),
   }
 }
 
