@@ -48,6 +48,7 @@ export const backUp = async (
   const members: Member[] = []
   const uploads = new Map<Member, Upload>()
   try {
+    await deps.checkSource(order.names)
     // The repositories are opened first, so that an unreachable target does not pause the pod for nothing.
     for (const row of rows) {
       const target = order.target ?? row.spec.policy?.backup?.target
@@ -84,7 +85,6 @@ const withCapture = async (
   act: (capture: Capture) => Promise<void>,
 ): Promise<Failure | null> => {
   const files = await deps.files()
-  await deps.checkSource(names)
   const hooks = planHooks(deps.consensus.state(), deps.self, names)
   const policies = rows.flatMap(({ spec }) => spec.policy?.backup ?? [])
   const pause = policies.length === 0 || policies.some(policy => policy.pause !== false)
@@ -207,6 +207,8 @@ const recordFailure = async (
   const message = (isSafe ? `${what}: ${why}` : what).slice(0, MESSAGE_LENGTH_MAX)
   const volume = row.spec.name
   deps.log.warn('the backup of a volume failed', { volume, code, error: message })
+  // Another node is responsible now, and its backups have not failed.
+  if (VOLUME_KIND.get(deps.consensus.state(), volume)?.spec.node !== deps.self) return
   await record(deps, row, { failure: { atMs: deps.clock.wallMs(), code, message } }).catch(thrown =>
     deps.log.warn('failed to record a failed backup', { volume, error: messageOf(thrown) }),
   )

@@ -1,6 +1,6 @@
 /** Lists a volume's backups from all repositories that may have some. The volume itself need not exist. */
-import { Failure, failureOf, hasCode, notFound } from '../../diagnostics/errors.ts'
-import { listRepositories, NODES_TARGET, type RepositoryLocation, TARGET_KIND } from '../records.ts'
+import { Failure, failureOf, hasCode } from '../../diagnostics/errors.ts'
+import { listRepositories, type RepositoryLocation } from '../records.ts'
 import type { JobDeps } from './job-deps.ts'
 import { parseSnapshot, repositoryPathOf, type Snapshot } from './snapshots.ts'
 import type { Backup, BackupQuery, VolumeBackups } from './volume-backups.ts'
@@ -19,8 +19,6 @@ const listAt = async (
 export const listBackups = async (deps: JobDeps, query: BackupQuery): ReturnType<VolumeBackups['list']> => {
   const { name, target: wanted, signal } = query
   const state = deps.consensus.state()
-  if (wanted !== null && wanted !== NODES_TARGET && TARGET_KIND.get(state, wanted) === undefined)
-    throw notFound({ message: `there is no backup target ${wanted}`, try: 'tutti backup-target ls' })
   const path = repositoryPathOf(name)
   const isWanted = ({ target }: RepositoryLocation): boolean => (wanted ?? target) === target
   const backups = new Map<string, Backup>()

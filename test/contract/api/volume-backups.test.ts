@@ -84,6 +84,7 @@ test('invalid names, ids and options are rejected before any repository is opene
   for (const body of bodies)
     assert.is((await send(null, 'POST', '/shop%2Fdata/restore', body)).status, 400, JSON.stringify(body))
   assert.is((await send(tenant, 'GET', '/shop%2F..%2Fbank%2Fdata/backups')).status, 400)
+  assert.is((await send(tenant, 'POST', '/data/backups', { target: 'missing' })).status, 404)
   assert.is((await send(null, 'POST', '/shop%2Fdata/restore', { as: 'bank/data' })).status, 409)
   assert.equal(calls, [])
 })

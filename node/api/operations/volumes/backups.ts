@@ -11,6 +11,7 @@ import {
   VOLUME_KIND,
   validateName,
 } from '../../../../scheduler/index.ts'
+import { NODES_TARGET, TARGET_KIND } from '../../../backups/records.ts'
 import { checkBackupId, findBackup, findGroup } from '../../../backups/volumes/choose.ts'
 import { groupOf } from '../../../backups/volumes/group.ts'
 import {
@@ -59,6 +60,11 @@ const checkedName = (given: string, { caller }: Call): string => {
   if (problem !== undefined)
     throw invalid({ message: `"${given}" is not a volume name`, why: problem.message })
   return name
+}
+
+const checkTarget = (state: State, target: string | null): void => {
+  if (target !== null && target !== NODES_TARGET && TARGET_KIND.get(state, target) === undefined)
+    throw notFound({ message: `there is no backup target ${target}`, try: 'tutti backup-target ls' })
 }
 
 const checkOwnFiles = (state: State, name: string): void => {
@@ -123,6 +129,7 @@ export const volumeBackupOperations = (deps: OperationDeps) => {
 
   const list = async (call: Call, { name, target }: Named) => {
     const query = { name: checkedName(name, call), target, signal: call.signal }
+    checkTarget(gateway.state(), target)
     const listing = await (await load()).list(query)
     if (listing.backups.length === 0 && listing.failures.length > 0) throw listing.failures[0]
     return listing
@@ -148,6 +155,7 @@ export const volumeBackupOperations = (deps: OperationDeps) => {
         facts: { volume: name },
       })
     checkOwnFiles(state, name)
+    checkTarget(state, target)
     if (spec.node === null)
       throw conflict({ message: `volume ${name} has no files yet`, why: 'no pod has used it' })
     const owner = state.nodes.get(spec.node)
@@ -187,6 +195,7 @@ export const volumeBackupOperations = (deps: OperationDeps) => {
         try: 'choose another name',
       })
     checkOwnFiles(state, as ?? name)
+    checkTarget(state, target)
     const node = chooseNode(state, { name, as, on }, self.id)
     if (isForced || (on !== null && (existing?.node ?? node.id) !== node.id)) checkMayMove(call)
     if (node.id !== self.id) return { runsOn: node }
