@@ -15,6 +15,7 @@ import { auditFailedJoin, createAuditWriter } from './api/audit-writer.ts'
 import { assembleNode } from './assemble.ts'
 import { coalescingClock, systemClock } from './async/clock.ts'
 import { connectTargets } from './backups/connect.ts'
+import { connectVolumeBackups } from './backups/volumes/connect.ts'
 import type { NodeConfig } from './config.ts'
 import { archivingLogs } from './data-directory/archived-logs.ts'
 import { lockDirectory } from './data-directory/lock.ts'
@@ -149,6 +150,8 @@ const run = async (resources: NodeResources, ended: RunningNode['ended']): Promi
   opened.push(() => volumes.stop())
   const backups = connectTargets({ ...local, consensus, vault: node.vault })
   opened.push(backups.stop)
+  const volumeBackups = connectVolumeBackups({ ...local, consensus, volumes, targets: backups.targets })
+  opened.push(volumeBackups.stop)
   for (const follow of [followPodNetworks, followPodLimits]) opened.push(follow({ ...local, consensus }).stop)
   const history = await recordHistory({ ...local, consensus, takeRequests: network.takeSiteRequests })
   opened.push(history.stop)
@@ -164,6 +167,7 @@ const run = async (resources: NodeResources, ended: RunningNode['ended']): Promi
     note: notes.note,
     loopLagMs: () => lag.maxMs(),
     handleVolume: volumes.answer,
+    volumeBackups: volumeBackups.load,
     networkProblems: network.problems,
     chaos,
     clock,

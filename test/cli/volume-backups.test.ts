@@ -38,8 +38,10 @@ const restart = async (): Promise<void> => {
 }
 
 const untilCedarIs = (state: string) =>
-  until(`cedar to be ${state}`, WITHIN_MS, async () =>
-    (await client().nodes()).some(node => node.name === 'cedar' && node.state === state) || null,
+  until(
+    `cedar to be ${state}`,
+    WITHIN_MS,
+    async () => (await client().nodes()).some(node => node.name === 'cedar' && node.state === state) || null,
   )
 
 const succeed = async (line: string): Promise<Finished> => {
@@ -71,13 +73,21 @@ const largestPack = (): string =>
   listFiles(repository('data')).sort((a, b) => fs.statSync(b).size - fs.statSync(a).size)[0]!
 
 const runningPod = (node = 'cedar') =>
-  until(`db.1 to run on ${node}`, WITHIN_MS, async () =>
-    (await client().pods()).find(pod => pod.state === 'running' && pod.node === node)?.id ?? null,
+  until(
+    `db.1 to run on ${node}`,
+    WITHIN_MS,
+    async () => (await client().pods()).find(pod => pod.state === 'running' && pod.node === node)?.id ?? null,
   )
 
 const apply = async (backup?: object): Promise<void> => {
-  const mounts = [{ path: 'data', volume: 'data', backup }, { path: 'wal', volume: 'wal' }]
-  fs.writeFileSync(pathOf('db.json'), JSON.stringify({ name: 'db', pod: { containers: [{ command: ['sleep', '1000'], mounts }] } }))
+  const mounts = [
+    { path: 'data', volume: 'data', backup },
+    { path: 'wal', volume: 'wal' },
+  ]
+  fs.writeFileSync(
+    pathOf('db.json'),
+    JSON.stringify({ name: 'db', pod: { containers: [{ command: ['sleep', '1000'], mounts }] } }),
+  )
   await succeed(`apply -f ${pathOf('db.json')}`)
 }
 
@@ -85,7 +95,11 @@ const apply = async (backup?: object): Promise<void> => {
 const changesNothing = async (act: () => Promise<void>): Promise<void> => {
   const look = async () => [
     await runningPod(),
-    must('sha256sum', [...listFiles(live()), ...listFiles(repository('snapshots')), ...listFiles(repository('data'))]),
+    must('sha256sum', [
+      ...listFiles(live()),
+      ...listFiles(repository('snapshots')),
+      ...listFiles(repository('data')),
+    ]),
   ]
   const before = await look()
   await act()
@@ -156,7 +170,9 @@ story('a restore to a new name keeps owners, modes, links and extended attribute
 story('a full target fails the backup, and loses nothing', async () => {
   await finish(client().backUpVolume('data', { target: 'disk', only: true }))
   fs.writeFileSync(live('large'), randomBytes(12 * MIB))
-  await changesNothing(() => assertFails('volume backup data --only --target disk', /backup target disk.* is full/))
+  await changesNothing(() =>
+    assertFails('volume backup data --only --target disk', /backup target disk.* is full/),
+  )
   fs.rmSync(live('large'))
 })
 
@@ -194,17 +210,23 @@ story('a restore that is interrupted by its client or by a crash changes nothing
         await start()
       }),
     )
-  const downloading = () => until('the download', WITHIN_MS, () => findOn('cedar', /restore-.*partial\/./).length || null)
+  const downloading = () =>
+    until('the download', WITHIN_MS, () => findOn('cedar', /restore-.*partial\/./).length || null)
   await interrupt(async () => {
     const cancel = new AbortController()
-    const restoring = finish(client(cancel.signal).restoreVolume('data', { target: 'disk' })).catch(() => null)
+    const restoring = finish(client(cancel.signal).restoreVolume('data', { target: 'disk' })).catch(
+      () => null,
+    )
     await downloading()
     cancel.abort()
     assert.is(await restoring, null)
     await until('the cancellation', WITHIN_MS, () => findOn('cedar', /restore-/).length === 0 || null)
   })
   await interrupt(async () => {
-    const restoring = assertFails('volume restore data --target disk --yes', /cancelled restore changes nothing/)
+    const restoring = assertFails(
+      'volume restore data --target disk --yes',
+      /cancelled restore changes nothing/,
+    )
     await downloading()
     cedar().kill()
     await restoring
@@ -223,21 +245,30 @@ story("plain restic reads the backup with the manual's commands, after all those
   assert.ok(fs.readFileSync(pathOf('restored', root, 'blob')).equals(BLOB), 'the content is the same')
 })
 
-story('a restore in place replaces a whole group, restarts its pod and sets the previous files aside', async () => {
-  for (const path of [live('row'), live('log', 'cedar', 'wal')]) fs.writeFileSync(path, 'two')
-  const pod = await runningPod()
-  await assertFails(`volume restore data ${first.id} --group`, /--yes/)
-  await assertFails(`volume restore data ${first.id} --target nodes --yes`, /belongs to a group with wal/)
-  await succeed(`volume restore data ${first.id} --target nodes --group --yes`)
-  assert.equal([read(live('row')), read(live('log', 'cedar', 'wal'))], ['one', 'one'])
-  assert.is.not(await runningPod(), pod)
-  assert.equal(findOn('cedar', /aside-.*\/(row|log)$/).map(read), ['two', 'two'])
-})
+story(
+  'a restore in place replaces a whole group, restarts its pod and sets the previous files aside',
+  async () => {
+    for (const path of [live('row'), live('log', 'cedar', 'wal')]) fs.writeFileSync(path, 'two')
+    const pod = await runningPod()
+    await assertFails(`volume restore data ${first.id} --group`, /--yes/)
+    await assertFails(`volume restore data ${first.id} --target nodes --yes`, /belongs to a group with wal/)
+    await succeed(`volume restore data ${first.id} --target nodes --group --yes`)
+    assert.equal([read(live('row')), read(live('log', 'cedar', 'wal'))], ['one', 'one'])
+    assert.is.not(await runningPod(), pod)
+    assert.equal(findOn('cedar', /aside-.*\/(row|log)$/).map(read), ['two', 'two'])
+  },
+)
 
 story('a schedule runs its hooks, and its retention removes only scheduled backups', async () => {
   const log = pathOf('hooks')
   const hook = (word: string): string[] => ['sh', '-c', `echo ${word} >> ${log}`]
-  await apply({ schedule: '*/2 * * * * *', keep: 1, target: 'nodes', before: hook('before'), after: hook('after') })
+  await apply({
+    schedule: '*/2 * * * * *',
+    keep: 1,
+    target: 'nodes',
+    before: hook('before'),
+    after: hook('after'),
+  })
   await until('the third backup', WITHIN_MS, () => read(log).startsWith('before\nafter\n'.repeat(3)) || null)
   await apply()
   fs.writeFileSync(live('row'), 'three')
@@ -248,23 +279,37 @@ story('a schedule runs its hooks, and its retention removes only scheduled backu
   assert.match(items.map(({ scheduled }) => (scheduled ? 's' : 'm')).join(''), /^ms{1,2}m$/)
 })
 
-story('a volume is restored on another node while its own is dead, which later sets its files aside', async () => {
-  fs.writeFileSync(live('row'), 'four')
-  cedar().kill()
-  await untilCedarIs('dead')
-  const restore = 'volume restore data --target nodes --group --yes'
-  await assertFails(restore, /--on NODE/)
-  await assertFails(`${restore} --on birch`, /db\.1 may still write/)
-  await succeed(`${restore} --on birch --force`)
-  await runningPod('birch')
-  assert.is(read(live('row', 'birch')), 'three')
-  await restart()
-  await until('the diverged files to be set aside', WITHIN_MS, () => findOn('cedar', /aside-.*\/row$/).map(read).includes('four') || null)
-})
+story(
+  'a volume is restored on another node while its own is dead, which later sets its files aside',
+  async () => {
+    fs.writeFileSync(live('row'), 'four')
+    cedar().kill()
+    await untilCedarIs('dead')
+    const restore = 'volume restore data --target nodes --group --yes'
+    await assertFails(restore, /--on NODE/)
+    await assertFails(`${restore} --on birch`, /db\.1 may still write/)
+    await succeed(`${restore} --on birch --force`)
+    await runningPod('birch')
+    assert.is(read(live('row', 'birch')), 'three')
+    await restart()
+    await until(
+      'the diverged files to be set aside',
+      WITHIN_MS,
+      () =>
+        findOn('cedar', /aside-.*\/row$/)
+          .map(read)
+          .includes('four') || null,
+    )
+  },
+)
 
 story('a removed volume can be restored, and its backups can be removed', async () => {
   await succeed('rm db --yes')
-  await until('the removal of the volume', WITHIN_MS, () => client().removeVolume('wal', { force: false }).catch(() => null))
+  await until('the removal of the volume', WITHIN_MS, () =>
+    client()
+      .removeVolume('wal', { force: false })
+      .catch(() => null),
+  )
   const [restored] = await finish(client().restoreVolume('wal', { target: 'nodes', only: true }))
   assert.equal([restored?.replaced, read(live('log', 'ash', 'wal'))], [false, 'one'])
   await succeed(`volume rm-backup wal ${restored?.backup.id} --yes`)

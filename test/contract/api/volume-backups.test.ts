@@ -75,12 +75,21 @@ test("a tenant reaches no other namespace's backups, and cannot move or force", 
     ['POST', '/data/restore', { force: true }],
   ]
   for (const [method, path, body] of denied)
-    assert.is((await send(tenant, method, path, body)).status, 403, `${method} ${path} ${JSON.stringify(body)}`)
+    assert.is(
+      (await send(tenant, method, path, body)).status,
+      403,
+      `${method} ${path} ${JSON.stringify(body)}`,
+    )
   assert.equal(calls, [])
 })
 
 test('invalid names, ids and options are rejected before any repository is opened', async () => {
-  const bodies = [{ as: 'a/../b' }, { backup: 'latest' }, { group: true, only: true }, { as: 'new', group: true }]
+  const bodies = [
+    { as: 'a/../b' },
+    { backup: 'latest' },
+    { group: true, only: true },
+    { as: 'new', group: true },
+  ]
   for (const body of bodies)
     assert.is((await send(null, 'POST', '/shop%2Fdata/restore', body)).status, 400, JSON.stringify(body))
   assert.is((await send(tenant, 'GET', '/shop%2F..%2Fbank%2Fdata/backups')).status, 400)

@@ -104,7 +104,10 @@ test('a failed upload removes no backup, and does not stop the rest of its group
 
 test('a snapshot that lacks unreadable files is removed', () =>
   withJobs(startWorld(), async scripted => {
-    scripted.faults.set('backup data', new Failure('E_BACKUP_FAILED', 'unreadable', { facts: { exitCode: 3 } }))
+    scripted.faults.set(
+      'backup data',
+      new Failure('E_BACKUP_FAILED', 'unreadable', { facts: { exitCode: 3 } }),
+    )
     assert.is((await run(scripted))?.code, 'E_BACKUP_FAILED')
     assert.equal(scripted.runs.slice(1), [['forget', 'a'.repeat(64)]])
   }))
@@ -122,9 +125,20 @@ test('retention removes nothing from a damaged repository, or for a volume witho
 test('retention keeps the new backup by name, and prunes once a week', () => {
   const DAY_MS = 86_400_000
   const forget = (day: number): readonly string[] =>
-    buildForgetArguments('tutti', { keep: { daily: 7 }, tag: 'schedule=1', atMs: day * DAY_MS, previousMs: (day - 1) * DAY_MS })
-  assert.match(forget(1).join(' '), `--tag schedule=1 --group-by host --keep-tag at=${DAY_MS} --keep-daily=7 --keep-last=1`)
-  assert.equal(Array.from({ length: 15 }, (_, day) => day + 1).filter(day => forget(day).includes('--prune')), [7, 14])
+    buildForgetArguments('tutti', {
+      keep: { daily: 7 },
+      tag: 'schedule=1',
+      atMs: day * DAY_MS,
+      previousMs: (day - 1) * DAY_MS,
+    })
+  assert.match(
+    forget(1).join(' '),
+    `--tag schedule=1 --group-by host --keep-tag at=${DAY_MS} --keep-daily=7 --keep-last=1`,
+  )
+  assert.equal(
+    Array.from({ length: 15 }, (_, day) => day + 1).filter(day => forget(day).includes('--prune')),
+    [7, 14],
+  )
 })
 
 test('the files of a restore are kept while it may still be committed or activated', () => {

@@ -58,7 +58,11 @@ const QUERY = { name: 'data', target: null, signal: new AbortController().signal
 
 const outcomeOf = (chosen: Promise<Backup | readonly Backup[]>): Promise<string> =>
   chosen.then(
-    found => [found].flat().map(({ volume, atMs }) => `${volume}@${atMs}`).join(' '),
+    found =>
+      [found]
+        .flat()
+        .map(({ volume, atMs }) => `${volume}@${atMs}`)
+        .join(' '),
     thrown => thrown.code ?? thrown.message,
   )
 
