@@ -192,6 +192,16 @@ export {
 } from './rules/workloads/pod-networks.ts'
 export { isOverdue, versionBefore } from './rules/workloads/rollout.ts'
 export {
+  buildNfsOptions,
+  findCredentials,
+  HIDDEN_VALUE,
+  isNfsExport,
+  isSharedStorage,
+  optionsSecretOf,
+  redactOptions,
+  workloadsWithVolume,
+} from './rules/workloads/shared-storage.ts'
+export {
   COPY_EVERY_MS_DEFAULT,
   findDeclaredVolumes,
   isMounted,

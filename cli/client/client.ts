@@ -233,6 +233,9 @@ export class Client {
     readonly name: string
     readonly node: string | null
     readonly shared: boolean
+    readonly driver?: string
+    readonly options?: Readonly<Record<string, string>>
+    readonly exclusive?: boolean
     readonly policy?: object
   }): Promise<WriteResult> => this.#api.write('POST', 'volumes', request)
   setVolumePolicy = (name: string, policy: object): Promise<WriteResult> =>

@@ -82,16 +82,33 @@ export const CHANGES: Readonly<Record<string, Command>> = {
     options: [
       option('--on <node>', 'node for the volume and its pods', { completes: 'node' }),
       option('--shared', 'create a directory on each node, so that pods can run anywhere'),
+      option('--driver <plugin>', 'Docker volume plugin that provides shared storage'),
+      option('--opt <pair>', 'driver option, KEY=VALUE: for NFS and CIFS type, device and o', {
+        isRepeatable: true,
+      }),
+      option('--exclusive', 'let only one node at a time mount the shared storage'),
       ...POLICY_OPTIONS,
     ],
-    examples: ['tutti volume create data --on ash', 'tutti volume create cache --shared'],
+    examples: [
+      'tutti volume create data --on ash',
+      'tutti volume create cache --shared',
+      'tutti volume create media --opt type=nfs --opt device=:/media --opt o=addr=10.0.0.5,nfsvers=4.1',
+    ],
     apply(client, name, flags) {
       const on = flags.text('on')
       const policy = readPolicyFlags(flags)
+      const [driver, options] = [flags.text('driver'), flags.pairs('opt')]
+      // Released nodes reject these fields.
+      const storage = {
+        ...(driver === null ? {} : { driver }),
+        ...(Object.keys(options).length === 0 ? {} : { options }),
+        ...(flags.is('exclusive') ? { exclusive: true } : {}),
+      }
       return client.createVolume({
         name,
         node: on && nodeName(on),
         shared: flags.is('shared'),
+        ...storage,
         ...(policy && { policy }),
       })
     },

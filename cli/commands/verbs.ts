@@ -79,7 +79,7 @@ const WORKLOADS: readonly Row[] = [
   ['dig', 'resolve a DNS name as a pod would', () => import('./services/dig.ts')],
   ['images', 'list images with their size, nodes and workloads', () => import('./images.ts')],
   ['volume ls', 'list volumes with their node, size, backup and copies', () => import('./volume/ls.ts')],
-  ['volume create', 'create a volume on a node'],
+  ['volume create', 'create a volume on a node or on shared storage'],
   ['volume set', 'set the backups and standby copies of volumes', () => import('./volume/set.ts')],
   ['volume rm', 'remove volumes and their data', () => import('./volume/rm.ts')],
   ['volume move', 'move a volume and its pods to another node', () => import('./volume/move.ts')],

@@ -19,7 +19,7 @@ import { type ComposeConfig, readCompose } from './read-compose.ts'
 
 export type ComposeApply = {
   readonly workloads: readonly FileWorkload[]
-  /** Writes the project's configs and secrets. Call it before applying the workloads, whose pods wait for them. */
+  /** Writes the project's configs, secrets and volumes with drivers. Call it before applying the workloads. */
   putConfigs(): Promise<readonly Written[]>
   /**
    * Returns the orphans to remove: workloads of the project that are no longer in the file. Without `--remove-orphans`
@@ -86,6 +86,13 @@ export const prepareCompose = async (
         return { name, result: await client.putConfig(isSecret ? 'secret' : 'config', request) }
       }
       const written: Written[] = []
+      for (const volume of read.volumes) {
+        const name = `${read.name}/${volume.name}`
+        written.push({
+          name,
+          result: await client.createVolume({ ...volume, name, node: null, shared: false }),
+        })
+      }
       for (const config of project.configs) {
         const entry = await put(config)
         // Generated secrets are reported too when they change: they are updated in place, which replaces pods.

@@ -35,7 +35,7 @@ export type ComposeConfig = {
   readonly outlivesProject?: true
 }
 
-export type ComposeProject = Pick<Project, 'name' | 'inactive' | 'builds'> & {
+export type ComposeProject = Pick<Project, 'name' | 'inactive' | 'builds' | 'volumes'> & {
   readonly workloads: readonly (Project['workloads'][number] & { readonly at: string })[]
   readonly configs: readonly ComposeConfig[]
   /** Warnings about fields that have no effect, or that behave differently than in Docker. */
@@ -137,6 +137,7 @@ export const readCompose = (files: ReadonlyMap<string, string>, options: Compose
     name,
     inactive: project.inactive,
     builds: project.builds,
+    volumes: project.volumes,
     workloads,
     configs,
     warnings: [

@@ -26,7 +26,15 @@ export type MountedFile = {
   readonly mode: number
 }
 
-/** The options of Docker's `local` volume driver: `type`, `device` and `o`, which are passed to mount(2). */
+/** Set for a volume on NFS, CIFS or a volume plugin. */
+type SharedStorage = {
+  /** A volume plugin. Defaults to the `local` driver. */
+  readonly driver?: string
+  /** As in Kubernetes, the storage gets neither the image's files nor another group. */
+  readonly isUntouched?: true
+}
+
+/** The options of a volume driver. `local` has `type`, `device` and `o`, which are passed to mount(2). */
 export type VolumeOptions = Readonly<Record<string, string>>
 
 export type RunMount = {
@@ -35,7 +43,12 @@ export type RunMount = {
   readonly readOnly?: true
   readonly propagation?: 'host-to-container' | 'bidirectional'
   readonly source: /** A cluster volume. If missing, it is created with the image's files at `path`. */
-    | { readonly type: 'volume'; readonly name: string; readonly options?: VolumeOptions }
+    | {
+        readonly type: 'volume'
+        readonly name: string
+        readonly options?: VolumeOptions
+        readonly shared?: SharedStorage
+      }
     /** An empty directory for this pod only. It is in memory if `memoryBytes` is set, and otherwise on disk. */
     | {
         readonly type: 'empty'

@@ -2,7 +2,9 @@
  * Protocol versions of the log. Members may differ by one version, which allows rolling upgrades. A new feature is used
  * only once all members support it: `protocolLevel(state) >= 5`. Pure.
  */
+
 import type { Node } from '../model/node.ts'
+import type { Volume } from '../model/volume.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
 import { hasDelays } from '../rules/schedule/delays.ts'
 import { volumesOfOthers } from '../rules/workloads/volumes.ts'
@@ -94,6 +96,11 @@ const partOfProtocol5 = ({ type, recovered, spec, commands = [] }: Proposal): st
   if (containers.some(({ user }) => user?.startsWith(':'))) return 'a group without a user'
   if (containers.some(({ mounts = [] }) => mounts.some(({ source }) => 'options' in source)))
     return 'tmpfs options'
+  if (containers.some(({ mounts = [] }) => mounts.some(({ source }) => 'nfs' in source))) return 'NFS mounts'
+  const { driver, sealedOptions, exclusive, persistentVolume, unbound } = spec as Partial<Volume>
+  if (driver ?? sealedOptions ?? exclusive)
+    return 'volume plugins, volumes with passwords and exclusive volumes'
+  if (persistentVolume ?? unbound) return 'claims of PersistentVolumes'
   if (containers.some(({ dockerOptions }) => dockerOptions?.DeviceRequests)) return 'requests for GPUs'
   const { networks = [], pod } = spec as Partial<WorkloadSpec>
   if ([...networks, ...(pod?.networks ?? [])].some(({ internal }) => internal)) return 'internal networks'

@@ -24,9 +24,10 @@ export type EnvSource =
 export type MountSource =
   /**
    * A persistent volume, which outlives pods. With `perSlot`, each slot (replica) gets its own volume, named
-   * `volume-workload.slot`. `namespace` is the volume's namespace, and defaults to the workload's.
+   * `volume-workload.slot`. `namespace` is the volume's namespace, and defaults to the workload's. With `nfs`, such
+   * as `server:/path`, the pod mounts that export instead, and `volume` only names the mount.
    */
-  | { readonly volume: string; readonly perSlot?: true; readonly namespace?: string }
+  | { readonly volume: string; readonly perSlot?: true; readonly namespace?: string; readonly nfs?: string }
   /**
    * A scratch directory, shared by the pod's containers and deleted with the pod. With `memoryBytes`, it is a tmpfs of
    * that size. By default it is on disk.

@@ -214,6 +214,8 @@ export type Pod = {
    * Absent if there are none.
    */
   readonly volumes?: readonly string[]
+  /** The full names of its exclusive shared volumes. No pod on another node may mount them until this pod has ended. */
+  readonly attached?: readonly string[]
   /**
    * With `keepContainers`: the pod that first created the containers that this pod reuses. Absent if this pod created
    * them.

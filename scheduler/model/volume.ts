@@ -14,9 +14,21 @@ export type Volume = {
    */
   readonly movingTo?: NodeId
   readonly bytes?: number
-  /** The volume driver. Defaults to the node's local disk. */
+  /** A Docker volume plugin. Defaults to the engine's `local` driver. */
   readonly driver?: string
+  /** The driver's options. Credentials are redacted, except in volumes that were created before protocol 5. */
   readonly options?: Readonly<Record<string, string>>
+  /** The options with their credentials as JSON, encrypted like a secret. Absent if `options` is complete. */
+  readonly sealedOptions?: string
+  /** For a shared volume: only one node may mount it at a time, and its pods have a lease. */
+  readonly exclusive?: true
+  /** The Kubernetes PersistentVolume that provides the storage. */
+  readonly persistentVolume?: string
+  /**
+   * Set while a claim waits for a PersistentVolume. Its containers wait too. `reserved` accepts only a PersistentVolume
+   * that names the claim.
+   */
+  readonly unbound?: 'any' | 'reserved'
   /** If set, pods on several nodes may write to the volume concurrently. */
   readonly shared?: true
   /** Backups and standby copies. Absent if the volume has neither. */

@@ -7,6 +7,7 @@ import { isEnded } from '../model/lifecycle.ts'
 import type { NodeId } from '../model/node.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
 import { explainVolumeWait } from '../rules/volumes/promotion.ts'
+import { exclusiveVolumes } from '../rules/workloads/shared-storage.ts'
 import { awaitsActivation, nodesOfVolume, ownVolumes } from '../rules/workloads/volumes.ts'
 import type { State } from '../state/state.ts'
 import type { Check } from './check.ts'
@@ -50,7 +51,7 @@ export class VolumeBindings {
 
   /** Binds the slot's volumes to the node. */
   take(spec: WorkloadSpec, slot: number, node: NodeId): void {
-    for (const name of ownVolumes(this.#state, spec, slot)) this.#nodesOf(name).add(node)
+    for (const name of this.#volumesOf(spec, slot)) this.#nodesOf(name).add(node)
   }
 
   /**
@@ -91,8 +92,15 @@ export class VolumeBindings {
     return `${what}${why === null ? '' : `, which ${why}`}: it waits for that node`
   }
 
+  /** An exclusive shared volume has no node of its own. It pins pods only while a pod uses it. */
+  #volumesOf(spec: WorkloadSpec, slot: number): readonly string[] {
+    const own = ownVolumes(this.#state, spec, slot)
+    const exclusive = exclusiveVolumes(this.#state, spec, slot)
+    return exclusive.length === 0 ? own : [...own, ...exclusive]
+  }
+
   #heldBy(spec: WorkloadSpec, slot: number): readonly Held[] {
-    return ownVolumes(this.#state, spec, slot).flatMap(volume => {
+    return this.#volumesOf(spec, slot).flatMap(volume => {
       const nodes = [...this.#nodesOf(volume)]
       return nodes.length === 0 ? [] : [{ volume, nodes }]
     })
@@ -111,7 +119,9 @@ export class VolumeBindings {
    */
   #addUsers(): void {
     this.#isFilled = true
-    for (const { volumes, state, node } of this.#state.pods.values()) {
+    for (const { volumes, attached, state, node } of this.#state.pods.values()) {
+      if (attached !== undefined && !isEnded(state))
+        for (const name of attached) this.#nodes.set(name, new Set([node]))
       if (volumes === undefined || isEnded(state) || !this.#columns.rowOf.has(node)) continue
       for (const name of volumes) this.#nodes.set(name, (this.#nodes.get(name) ?? new Set()).add(node))
     }

@@ -1,8 +1,10 @@
 /** Validates a container's mounts and environment sources. */
+
 import type { ContainerSpec } from '../model/container.ts'
 import type { EnvSource, Mount, MountSource } from '../model/mount.ts'
 import { isPodInfo, POD_INFO } from '../model/pod-info.ts'
 import { isNamespace } from '../names/namespace.ts'
+import { isNfsExport } from '../rules/workloads/shared-storage.ts'
 import { checkAbsolutePath, checkReference, checkRelativePath, ENV_KEY } from './formats.ts'
 import { checkNumber, type Report, Seen } from './report.ts'
 
@@ -51,6 +53,8 @@ const checkMount = (
 const checkMountSource = (report: Report, path: string, source: MountSource): void => {
   if ('volume' in source) {
     checkReference(report, `${path}.volume`, source.volume)
+    if (source.nfs !== undefined && (!isNfsExport(source.nfs) || source.perSlot))
+      report(`${path}.nfs`, 'must be an export such as server:/path, without perSlot')
     if (source.namespace !== undefined && !isNamespace(source.namespace))
       report(`${path}.namespace`, `"${source.namespace}" is not a valid namespace`)
   } else if ('hostPath' in source) checkAbsolutePath(report, `${path}.hostPath`, source.hostPath)

@@ -6,8 +6,11 @@ import { bytes } from '../../output/time.ts'
 import { formatBackup, formatCopies, formatNotes } from '../../output/volume-protection.ts'
 import { onlyNamed } from '../../target.ts'
 
-const locationOf = ({ node, movingTo, shared }: VolumeView): string => {
-  if (shared) return 'every node'
+const locationOf = ({ node, movingTo, shared, driver, options }: VolumeView): string => {
+  if (shared)
+    return driver === undefined
+      ? 'every node'
+      : `any node (${options?.type && driver === 'local' ? options.type : driver})`
   if (node === null) return 'none yet'
   return movingTo === null ? node : `${node} → ${movingTo}`
 }

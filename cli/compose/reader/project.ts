@@ -6,7 +6,7 @@
 import { nearest } from '../../../node/api/manifests/nearest.ts'
 import type { ImageBuild } from '../../images/build.ts'
 import type { SecretSource } from '../../images/secrets.ts'
-import type { FormWorkload } from '../workload-form.ts'
+import { type FormWorkload, mountsIn } from '../workload-form.ts'
 import { readBuild } from './build.ts'
 import { withExternalProxy } from './external-proxy.ts'
 import type { Named } from './mounts.ts'
@@ -24,11 +24,20 @@ export type ProjectConfig = {
   readonly source: SecretSource
 }
 
+/** A volume with a plugin or driver options, which must exist before its first pod. */
+type ProjectVolume = {
+  /** The name within the project's namespace. */
+  readonly name: string
+  readonly driver: string
+  readonly options: Readonly<Record<string, string>>
+}
+
 export type Project = {
   readonly name: string
   /** In workload file format, in the order of the Compose file. */
   readonly workloads: readonly FormWorkload[]
   readonly configs: readonly ProjectConfig[]
+  readonly volumes: readonly ProjectVolume[]
   /** The image builds, by workload name. */
   readonly builds: ReadonlyMap<string, ImageBuild>
   /** The services that are skipped because none of their profiles is active. */
@@ -66,8 +75,9 @@ export const toProject = (
   const active = all.filter(isActive)
   const configs = [...readConfigs(tree, 'configs', notes), ...readConfigs(tree, 'secrets', notes)]
   checkNames(configs, notes)
+  const driven: ProjectVolume[] = []
   const named: Named = {
-    volumes: readVolumes(tree, notes),
+    volumes: readVolumes(tree, driven, notes),
     configs: namesIn(configs, 'configs'),
     secrets: namesIn(configs, 'secrets'),
   }
@@ -108,6 +118,7 @@ export const toProject = (
     name,
     workloads: withExternalProxy(workloads),
     builds: new Map(builds),
+    volumes: driven.filter(({ name }) => workloads.flatMap(mountsIn).some(({ volume }) => volume === name)),
     // As in Docker Compose, configs and secrets that no service uses are not created.
     configs: configs.flatMap(({ config }) =>
       config !== null && mounted.has(JSON.stringify(config.name)) ? [config] : [],
@@ -216,17 +227,20 @@ const readConfigs = (tree: Tree, section: Declared['section'], notes: Notes): re
     return { section, key, name, config: { name, isSecret, source } }
   })
 
-const readVolumes = (tree: Tree, notes: Notes): ReadonlyMap<string, string> =>
+/** Adds the volumes that have a driver or driver options to `driven`. Returns the names of all volumes by key. */
+const readVolumes = (tree: Tree, driven: ProjectVolume[], notes: Notes): ReadonlyMap<string, string> =>
   new Map(
     readSection(tree, 'volumes', notes).map(([key, reader]) => {
       const name = reader.text('name') ?? key
-      isExternal(reader)
+      const isOutside = isExternal(reader)
       reader.pairs('labels')
-      const driver = reader.text('driver')
-      if (driver !== null && driver !== 'local')
-        reader.refuse('driver', `must be local, got "${driver}": volumes are on the disks of nodes`)
-      if (Object.keys(reader.pairs('driver_opts')).length > 0)
-        reader.refuse('driver_opts', 'is not supported: mount a path of the node instead')
+      const driver = reader.text('driver') || 'local'
+      const pairs = Object.entries(reader.pairs('driver_opts'))
+      const options = Object.fromEntries(pairs.map(([option, value]) => [option, value ?? '']))
+      if (driver !== 'local' || pairs.length > 0) {
+        if (isOutside) reader.refuse('external', 'cannot be combined with driver or driver_opts')
+        driven.push({ name, driver, options })
+      }
       reader.end()
       return [key, name]
     }),

@@ -2,6 +2,7 @@
  * Resolves what a container needs besides its image: configs, secrets, pod info and volumes. Reports the first
  * dependency that is missing.
  */
+
 import {
   type Config,
   type ConfigKind,
@@ -11,12 +12,10 @@ import {
   type FileSource,
   type Mount,
   type State,
-  volumeKey,
-  volumeNameOf,
   type WaitReason,
 } from '../../../scheduler/index.ts'
 import { Failure, messageOf } from '../../diagnostics/errors.ts'
-import type { MountedFile, RunMount, VolumeOptions } from '../../runtime/pod-sandbox.ts'
+import type { MountedFile, RunMount } from '../../runtime/pod-sandbox.ts'
 import { portVariables } from '../../runtime/port-variables.ts'
 import type { ContainerRun } from '../../runtime/runtime.ts'
 import { buildRun, type RunSource } from './assignments.ts'
@@ -26,6 +25,7 @@ import { readPodInfo } from './pod-info.ts'
 import { readRegistryConfigs } from './registry-configs.ts'
 import { startVariables } from './start-variables.ts'
 import { expand, expandAll, type Variable, type Variables } from './variables.ts'
+import { resolveVolume } from './volume-source.ts'
 
 /** Reads the values of a config or secret, by key. */
 export type ConfigReader = {
@@ -175,10 +175,11 @@ class Resolver {
     return value ?? null
   }
 
-  /** The options of the mount that created the volume. Most volumes have none. */
-  volumeOptions(name: string): { readonly options?: VolumeOptions } {
-    const spec = this.#sources.state().objects.get(volumeKey(name))?.spec
-    return spec?.type === 'volume' && spec.options !== undefined ? { options: spec.options } : {}
+  async volume(mounted: Extract<Mount['source'], { readonly volume: string }>): Promise<RunMount['source']> {
+    const { state, configs } = this.#sources
+    const { source, missing: text } = await resolveVolume(state(), this.source.pod, mounted, configs)
+    if (text !== undefined) this.missing.push({ text, trouble: { type: 'creation', text } })
+    return source
   }
 
   isLive(mount: Mount): boolean {
@@ -299,11 +300,7 @@ const expandArg = (
 
 const buildMount = async (mount: Mount, resolver: Resolver): Promise<RunMount> => {
   const { source, ...target } = mount
-  const { pod } = resolver.source
-  if ('volume' in source) {
-    const name = volumeNameOf(pod.workload, pod.slot, source)
-    return { ...target, source: { type: 'volume', name, ...resolver.volumeOptions(name) } }
-  }
+  if ('volume' in source) return { ...target, source: await resolver.volume(source) }
   if ('emptyDir' in source) {
     const { emptyDir: name, ...inMemory } = source
     return { ...target, source: { type: 'empty', name, ...inMemory } }

@@ -2,6 +2,7 @@
  * Starts a run of a container: removes the previous container, joins the pod's network, then creates and starts a new
  * one. A kept container is restarted in place instead, as with `docker start`.
  */
+
 import type { ContainerInfo } from 'dockerode'
 import type { ContainerSpec } from '../../../scheduler/index.ts'
 import { Failure } from '../../diagnostics/errors.ts'
@@ -22,6 +23,7 @@ import { addressIn } from './pod/engine-address.ts'
 import type { Pods } from './pod/pods.ts'
 import { hasProgramFor } from './pod/program-image.ts'
 import { assertNoSandboxNeeded, canRestart, hasLostSandbox, type Sandbox } from './pod/sandbox.ts'
+import { withoutCredentials } from './pod/shared-volumes.ts'
 import { recordLastExit } from './runs.ts'
 import type { EarlyOutput } from './sessions/early-output.ts'
 import type { HeldSessions } from './sessions/held-sessions.ts'
@@ -90,6 +92,8 @@ export const startContainer = async (deps: StartDeps, requested: ContainerRun): 
       return created
     })
     return await fetchState(deps, run.key, id)
+  } catch (thrown) {
+    throw withoutCredentials(run, thrown)
   } finally {
     starting.delete(idOf(run.key))
   }

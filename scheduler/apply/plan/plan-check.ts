@@ -25,6 +25,7 @@ import { mayHoldLease } from '../../rules/pods/lease.ts'
 import { PodTopology } from '../../rules/pods/pod-topology.ts'
 import { canRunAlongside, inGeneration } from '../../rules/pods/replacement.ts'
 import { mayOutliveNode } from '../../rules/pods/stalled-node.ts'
+import { exclusiveVolumes } from '../../rules/workloads/shared-storage.ts'
 import { awaitsActivation, nodesOfVolume, ownVolumes } from '../../rules/workloads/volumes.ts'
 import type { Refusal } from '../../state/commands.ts'
 import type { Plan, PlanChange } from '../../state/plan-changes.ts'
@@ -234,7 +235,7 @@ export class PlanCheck {
 
   /** Each volume must be unbound or bound to the pod's node, and no pod on another node may be using it. */
   #checkVolumes(pod: NewPod, { spec }: Workload, facts: Facts): Refusal | null {
-    const volumes = ownVolumes(this.#tables, spec, pod.slot)
+    const volumes = [ownVolumes, exclusiveVolumes].flatMap(list => list(this.#tables, spec, pod.slot))
     if (volumes.length === 0) return null
     this.#volumeNodes ??= this.#volumeUsers()
     for (const name of volumes) {
@@ -250,9 +251,10 @@ export class PlanCheck {
 
   #volumeUsers(): Map<string, Set<NodeId>> {
     const users = new Map<string, Set<NodeId>>()
-    for (const { id, node, state, volumes = [] } of this.#tables.pods.values())
+    for (const { id, node, state, volumes = [], attached = [] } of this.#tables.pods.values())
       if (!isEnded(state) && !this.#lost.has(id))
-        for (const name of volumes) users.set(name, (users.get(name) ?? new Set()).add(node))
+        for (const name of [...volumes, ...attached])
+          users.set(name, (users.get(name) ?? new Set()).add(node))
     return users
   }
 

@@ -5,8 +5,9 @@ import type { Revision, Workload } from '../../model/workload.ts'
 import { compareText } from '../../primitives/canonical.ts'
 import { resourceRequestsOf } from '../../rules/nodes/capacity.ts'
 import { reusablePodOf } from '../../rules/pods/container-reuse.ts'
-import { leaseOf, VOLUME_LEASE } from '../../rules/pods/lease.ts'
+import { exclusiveLease, leaseOf, VOLUME_LEASE } from '../../rules/pods/lease.ts'
 import { inGeneration, revisionOf } from '../../rules/pods/replacement.ts'
+import { exclusiveVolumes } from '../../rules/workloads/shared-storage.ts'
 import { hasReplicatedVolume } from '../../rules/workloads/volume-policies.ts'
 import { ownVolumes } from '../../rules/workloads/volumes.ts'
 import type { Command, Refusal } from '../../state/commands.ts'
@@ -83,11 +84,16 @@ const start = (tables: Tables, pod: Start['pod'], version: Workload, step: Apply
   const { spec } = version
   const reused = reusablePodOf(tables, version, pod.slot)
   const volumes = ownVolumes(tables, spec, pod.slot)
-  const lease = leaseOf(spec) ?? (hasReplicatedVolume(tables, spec, pod.slot, volumes) ? VOLUME_LEASE : null)
+  const attached = exclusiveVolumes(tables, spec, pod.slot)
+  const lease =
+    leaseOf(spec) ??
+    (hasReplicatedVolume(tables, spec, pod.slot, volumes) ? VOLUME_LEASE : null) ??
+    (attached.length > 0 ? exclusiveLease(spec.pod) : null)
   const row = {
     ...pod,
     resources: resourceRequestsOf(spec.pod),
     ...(volumes.length > 0 ? { volumes } : {}),
+    ...(attached.length > 0 ? { attached } : {}),
     ...(reused?.node === pod.node ? { resumes: reused.resumes ?? reused.id } : {}),
     ...(lease === null ? {} : { lease }),
     createdIndex: step.index,

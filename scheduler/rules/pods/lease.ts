@@ -26,6 +26,12 @@ export const leaseOf = ({ unreachable, pod }: Pick<WorkloadSpec, 'unreachable' |
     ? null
     : { stopAfterMs: unreachable.stopAfterMs, graceMs: pod.stopGraceMs ?? STOP_GRACE_MS }
 
+/** The default lease of a pod with an exclusive shared volume. It outlasts an election by far. */
+export const exclusiveLease = ({ stopGraceMs = STOP_GRACE_MS }: WorkloadSpec['pod']): PodLease => ({
+  stopAfterMs: 30_000,
+  graceMs: stopGraceMs,
+})
+
 /** A changed lease requires new pods, because a partitioned node knows only the lease that its pods started with. */
 export const sameLease = (a: WorkloadSpec, b: WorkloadSpec): boolean =>
   a.unreachable?.stopAfterMs === b.unreachable?.stopAfterMs

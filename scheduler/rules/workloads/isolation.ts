@@ -76,6 +76,7 @@ const listWeakenings = ({
   dockerOptions = {},
 }: ContainerSpec): readonly string[] => [
   ...mounts.flatMap(({ source }) => ('hostPath' in source ? [`hostPath ${source.hostPath}`] : [])),
+  ...mounts.flatMap(({ source }) => ('nfs' in source ? [`nfs ${source.nfs}`] : [])),
   ...downloads.flatMap(({ url }) => (url.startsWith('file:') ? [`download ${url}`] : [])),
   ...(security.privileged ? ['privileged'] : []),
   // This matters only for host processes. In a container, a process can escalate only to the container's root user.

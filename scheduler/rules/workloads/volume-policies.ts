@@ -26,6 +26,7 @@ export const isMounted = ({ containers }: PodTemplate, { volume, perSlot }: Decl
         'volume' in source &&
         source.volume === volume &&
         source.perSlot === perSlot &&
+        source.nfs === undefined &&
         source.namespace === undefined,
     ),
   )

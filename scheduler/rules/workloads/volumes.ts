@@ -43,7 +43,8 @@ export const ownVolumes = (
 ): readonly string[] => {
   const names = new Set<string>()
   for (const { mounts = [] } of pod.containers)
-    for (const { source } of mounts) if ('volume' in source) names.add(volumeNameOf(workload, slot, source))
+    for (const { source } of mounts)
+      if ('volume' in source && source.nfs === undefined) names.add(volumeNameOf(workload, slot, source))
   return names.size === 0 ? NONE : [...names].filter(name => !isShared(state, name)).sort()
 }
 

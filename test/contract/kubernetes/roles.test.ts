@@ -73,8 +73,6 @@ test('each role can read and write the same resources as in Kubernetes', async (
           ['delete', write],
         ] as const) {
           const resource = text.replace('/', '')
-          // This kind has no delete route.
-          if (resource === 'persistentvolumes' && verb === 'delete') continue
           const scope = resource === text ? { namespace: 'shop' } : {}
           const base = `${group === '' ? '/api' : `/apis/${group}`}/v1${resource === text ? '/namespaces/shop' : ''}`
           const { status } = await account.send(verb.toUpperCase(), `${base}/${resource}/none`)

@@ -24,6 +24,9 @@ export const ROOTLESS_ENGINES = debianPackages('Podman and rootless Docker', {
   files: ['podman', 'conmon', 'newuidmap', 'slirp4netns', 'catatonit', 'rootlesskit'],
 })
 export const REGISTRY = program('docker-registry')
+/** `rclone serve docker` is a volume plugin, which mounts with FUSE. */
+export const RCLONE = condaPackage('rclone', '1.73.3', 'rclone')
+export const FUSE = program('fusermount3', 'fuse3')
 export const HAPROXY = program('haproxy')
 export const TRAEFIK = condaPackage('traefik', '3.6.12', 'traefik')
 export const PEBBLE = debianPackages('Pebble, an ACME server', {

@@ -1,12 +1,15 @@
 /** Volume operations: list, create, remove, and move to another node. A volume's files are on one node, its "home". */
+
 import {
   isSame,
+  isSharedStorage,
   type Labels,
   type Manifest,
   type Node,
   type NodeId,
   type State,
   VOLUME_KIND,
+  type Volume,
   type VolumePolicy,
   type VolumeStatus,
   volumeKey,
@@ -16,11 +19,10 @@ import type { Peer } from '../../../peers/peer.ts'
 import type { PeerReply } from '../../../peers/peer-message.ts'
 import type { VolumeHere, VolumeQuestion } from '../../../peers/volume-message.ts'
 import { type JsonMap, omitUndefined } from '../../manifests/json.ts'
-import { checkCaller, isOwn, ownName } from '../../requests/access.ts'
+import { isOwn, ownName } from '../../requests/access.ts'
 import { requireNode } from '../../requests/names.ts'
 import {
   type Call,
-  HOST_ACCESS,
   OPERATOR,
   type OperationDeps,
   operation,
@@ -30,6 +32,7 @@ import {
   type Written,
 } from '../operation.ts'
 import { checkMesosVolume, isVolumeHiddenFrom } from '../tenancy/mesos-volumes.ts'
+import { checkDependents, driverOperations, sharersOf } from './drivers.ts'
 import { usersOf, type VolumeSpec } from './move.ts'
 import { checkVolumePolicy, describePolicy, patchPolicy } from './policies.ts'
 import { transferOperations } from './transfers.ts'
@@ -54,9 +57,13 @@ type NewVolume = Named & {
   /** The fields of the volume's policy, as in a workload file. */
   readonly policy?: JsonMap
   readonly labels?: Labels
-  /** Mount options, as for Docker's `local` volume driver. */
-  readonly options?: Readonly<Record<string, string>>
 }
+
+/** The storage that a PersistentVolume gives a claim. Writing the PersistentVolume has required host access. */
+export type ClaimedStorage = Pick<
+  Volume,
+  'node' | 'shared' | 'options' | 'exclusive' | 'persistentVolume' | 'unbound'
+>
 
 /** A volume that a client of another API writes, with that client's document. */
 type WrittenVolume = Named & {
@@ -64,6 +71,8 @@ type WrittenVolume = Named & {
   readonly bytes: number | null
   readonly labels: Labels
   readonly manifest: Manifest
+  /** Only for a volume that is new or unbound. */
+  readonly storage?: ClaimedStorage
   /** Null removes the policy. If absent, it is unchanged. */
   readonly policy?: VolumePolicy | null
   /** An optimistic lock, used as the command's `checkIndex`. */
@@ -130,7 +139,7 @@ export const volumeOperations = (deps: OperationDeps) => {
       spec,
       status: VOLUME_KIND.get(state, spec.name)?.status ?? null,
       bytes: (spec.node === null ? null : found.get(spec.node)?.get(spec.name)?.bytes) ?? null,
-      users: usersOf(state, spec.name),
+      users: isSharedStorage(spec) ? sharersOf(state, spec) : usersOf(state, spec.name),
     }))
   }
 
@@ -156,7 +165,7 @@ export const volumeOperations = (deps: OperationDeps) => {
 
   const write = async (
     call: Call,
-    { name: given, bytes, labels, manifest, policy: desired, lock: checkIndex }: WrittenVolume,
+    { name: given, bytes, labels, manifest, storage, policy: desired, lock: checkIndex }: WrittenVolume,
   ): Promise<Written> => {
     const state = await readForWrite(deps, call)
     const name = writableName(given, call)
@@ -168,8 +177,9 @@ export const volumeOperations = (deps: OperationDeps) => {
     }: VolumeSpec = before?.type === 'volume' ? before : { type: 'volume', name, node: null }
     const policy = desired === undefined ? previous : (desired ?? undefined)
     await checkVolumePolicy(call.caller, state, { volume: name, before: previous, after: policy })
+    const { unbound: _unbound, ...bindable } = current as VolumeSpec
     const spec = {
-      ...current,
+      ...(storage === undefined ? current : { ...bindable, ...storage }),
       ...omitUndefined({ policy }),
       ...(bytes === null ? {} : { bytes }),
       ...(Object.keys(labels).length > 0 ? { labels } : {}),
@@ -180,7 +190,7 @@ export const volumeOperations = (deps: OperationDeps) => {
 
   const create = async (
     call: Call,
-    { name: given, on, isShared, labels = {}, policy: fields = {}, options }: NewVolume,
+    { name: given, on, isShared, labels = {}, policy: fields = {} }: NewVolume,
   ): Promise<VolumeChange> => {
     const state = await readForWrite(deps, call)
     const name = writableName(given, call)
@@ -190,9 +200,6 @@ export const volumeOperations = (deps: OperationDeps) => {
         try: 'tutti volume ls',
       })
     const node = on === null ? null : requireNode(state, on)
-    // Any mount other than a tmpfs can reach the node's directories and devices, or file systems of other machines.
-    if (options !== undefined && !isOnlyMemory(options))
-      checkCaller(call.caller, `create volumes that mount ${options.device}`, HOST_ACCESS)
     if (isShared && node !== null) throw invalid('a shared volume is on every node: leave the node out')
     const policy = patchPolicy(undefined, fields)
     await checkVolumePolicy(call.caller, state, { volume: name, before: undefined, after: policy })
@@ -203,7 +210,6 @@ export const volumeOperations = (deps: OperationDeps) => {
       node: node?.id ?? null,
       ...(isShared ? { shared: true } : {}),
       ...(Object.keys(labels).length > 0 ? { labels } : {}),
-      ...(options === undefined ? {} : { options }),
     }
     const where = node === null ? 'its first pod decides on which node' : `it is on ${node.name}`
     return put(call, spec, {
@@ -234,6 +240,7 @@ export const volumeOperations = (deps: OperationDeps) => {
     const state = await readForWrite(deps, call)
     const name = writableName(given, call)
     const { spec, modifiedIndex } = requireVolume(state, name)
+    checkDependents(state, spec)
     const home = spec.node === null ? undefined : state.nodes.get(spec.node)
     const isUnreachable = home !== undefined && home.state !== 'alive' && home.state !== 'left'
     if (isUnreachable && !isForced)
@@ -250,13 +257,18 @@ export const volumeOperations = (deps: OperationDeps) => {
       key: volumeKey(name),
       checkIndex: modifiedIndex,
     })
+    if (isSharedStorage(spec))
+      return { index, changed: true, message: `volume ${name} removed; its files stay on the shared storage` }
     if (home === undefined || home.state === 'left')
       return { index, changed: true, message: `volume ${name} removed` }
     const response = isUnreachable
       ? undefined
       : await callNode(home, { action: 'remove', name }, REMOVE_TIMEOUT_MS).catch(thrown => messageOf(thrown))
     const isGone = typeof response === 'object' && response.type === 'volume' && response.isDone
-    const files = isGone ? 'with its files' : `its files are still on node ${home.name}`
+    const files =
+      isGone && spec.persistentVolume === undefined
+        ? 'with its files'
+        : `its files are still on node ${home.name}`
     return { index, changed: true, message: `volume ${name} removed, ${files}` }
   }
 
@@ -279,6 +291,7 @@ export const volumeOperations = (deps: OperationDeps) => {
   }
 
   return {
+    ...driverOperations(deps),
     list: operation('list volumes', VIEWER, (call: Call, _: undefined) => list(call)),
     /** Returns each volume's directory on its node, by volume name. */
     places: operation('list volumes', VIEWER, (call: Call, _: undefined) => listPaths(call)),
@@ -293,16 +306,6 @@ export const volumeOperations = (deps: OperationDeps) => {
     ...transferOperations(deps, callNode),
   }
 }
-
-const TMPFS_OPTION =
-  /^(?:(?:size|mode|uid|gid|nr_blocks|nr_inodes)=\w+%?|(?:no)?(?:exec|suid|dev|atime)|relatime|r[ow])?$/
-
-/**
- * Whether the mount is a plain tmpfs. The type alone is not enough: with the option `bind`, the kernel ignores it and
- * mounts the directory that `device` names.
- */
-const isOnlyMemory = ({ type, o = '' }: Readonly<Record<string, string>>): boolean =>
-  type === 'tmpfs' && o.split(',').every(option => TMPFS_OPTION.test(option))
 
 const volumesOf = (state: State): readonly VolumeSpec[] =>
   VOLUME_KIND.list(state)

@@ -30,7 +30,12 @@ export const objectEvents = (
   const { spec } = row
   if (spec.type === 'volume')
     return [
-      { Type: 'volume', Action, Actor: { ID: spec.name, Attributes: { driver: 'local' } }, scope: 'local' },
+      {
+        Type: 'volume',
+        Action,
+        Actor: { ID: spec.name, Attributes: { driver: spec.driver ?? 'local' } },
+        scope: 'local',
+      },
     ]
   if (spec.type !== 'stored' || spec.kind !== 'network') return []
   const { id: ID, name, driver: type, scope } = storedNetwork(state, row)

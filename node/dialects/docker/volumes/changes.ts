@@ -1,17 +1,20 @@
 /** Creates and removes volumes. */
+
 import { createHash } from 'node:crypto'
 import { isAnonymousVolume, type State, volumeKey, type WorkloadSpec } from '../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { checkFields, fieldTable } from '../../../api/manifests/fields.ts'
 import type { Json } from '../../../api/manifests/json.ts'
+import { pluginOf, validateLocalOptions } from '../../../api/operations/volumes/drivers.ts'
 import { ownName } from '../../../api/requests/access.ts'
 import { empty, json, type Reply } from '../../../api/requests/reply.ts'
 import type { ApiRequest } from '../../../api/requests/request.ts'
-import { conflict, Failure, hasCode } from '../../../diagnostics/errors.ts'
+import { conflict, Failure, hasCode, notFound } from '../../../diagnostics/errors.ts'
 import type { Act, DockerDeps } from '../protocol/deps.ts'
 import { boolOf } from '../protocol/parameters.ts'
 import { isApiBelow } from '../protocol/versions.ts'
 import { pruneFilter } from './filters.ts'
+import { hasVolumePlugin } from './plugins.ts'
 import { allVolumes, findVolume, usersOfVolumes, viewOf, volumesOf, withoutNode } from './volumes.ts'
 
 /** Generates a name for an anonymous volume, in Docker's format. */
@@ -28,13 +31,24 @@ export const create = async (deps: DockerDeps, request: ApiRequest): Promise<Rep
   const found = withoutNode(state, name)
   const target = { ...found, name: ownName(found.name, request.caller) }
   const exists = (): boolean => gateway.state().objects.has(volumeKey(target.name))
+  const plugin = pluginOf(spec.driver)
+  if (
+    plugin !== undefined &&
+    !exists() &&
+    deps.engine &&
+    !(await hasVolumePlugin(deps.engine, plugin, request.signal))
+  )
+    throw notFound(`create ${given}: error looking up volume plugin ${plugin}: plugin "${plugin}" not found`)
+  const input = { ...spec, name: target.name, on: target.node, isShared: false }
+  const isPlain = plugin === undefined && Object.keys(spec.options).length === 0
   if (!exists())
-    await operations.volumes.create
-      .run(request, { ...spec, name: target.name, on: spec.isShared ? null : target.node })
-      .catch(thrown => {
-        // Another client may have created the volume concurrently.
-        if (!exists()) throw thrown
-      })
+    await (isPlain
+      ? operations.volumes.create.run(request, input)
+      : operations.volumes.declare.run(request, input)
+    ).catch(thrown => {
+      // Another client may have created the volume concurrently.
+      if (!exists()) throw thrown
+    })
   const paths = await operations.volumes.places.run(request, undefined)
   return json(viewOf(findVolume(gateway.state(), target.name, request.caller), paths), 201)
 }
@@ -111,20 +125,17 @@ const FIELDS = fieldTable({
   Driver: 'stored',
   DriverOpts: 'stored',
   Labels: 'stored',
-  ClusterVolumeSpec: { refused: 'Tutti has no CSI plugins; each volume is on the disk of a node' },
+  ClusterVolumeSpec: { refused: 'Tutti has no CSI plugins; use NFS, CIFS or a volume plugin' },
 })
 
 const NAME = /^[a-zA-Z0-9][a-zA-Z0-9_.-]+$/
-const OPTIONS = ['type', 'device', 'o']
-/** Network file systems, on which all nodes see the same files. */
-const REMOTE_TYPES = ['nfs', 'nfs4', 'cifs', 'smb3', 'ceph']
 
 export type AcceptedVolume = {
   /** Empty for an anonymous volume. */
   readonly name: string
   readonly labels: Readonly<Record<string, string>>
-  readonly options?: Readonly<Record<string, string>>
-  readonly isShared: boolean
+  readonly driver: string
+  readonly options: Readonly<Record<string, string>>
 }
 
 /**
@@ -136,8 +147,7 @@ export const acceptVolume = (received: Json, bare: (name: string) => string): Ac
   const body = new DocumentReader(received)
   const name = body.text('Name', '')
   const driver = body.text('Driver', '') || 'local'
-  const reject = (why: string, code: 'E_INVALID' | 'E_NOT_FOUND' = 'E_INVALID') =>
-    new Failure(code, `create ${name}: ${why}`)
+  const reject = (why: string) => new Failure('E_INVALID', `create ${name}: ${why}`)
   const own = bare(name)
   if (own.length === 1)
     throw reject('volume name is too short, names should be at least two alphanumeric characters')
@@ -145,20 +155,8 @@ export const acceptVolume = (received: Json, bare: (name: string) => string): Ac
     throw reject(
       `"${name}" includes invalid characters for a local volume name, only "[a-zA-Z0-9][a-zA-Z0-9_.-]" are allowed. If you intended to pass a host directory, use absolute path`,
     )
-  if (driver !== 'local')
-    throw reject(`error looking up volume plugin ${driver}: plugin "${driver}" not found`, 'E_NOT_FOUND')
   const options = body.textMap('DriverOpts')
-  const names = Object.keys(options)
-  if (names.includes('size'))
-    throw reject('quota size requested but no quota support; for a volume in memory: type=tmpfs, o=size=SIZE')
-  const unknown = names.find(option => !OPTIONS.includes(option))
-  if (unknown !== undefined) throw reject(`invalid option: "${unknown}"`)
-  const missing = names.length === 0 ? undefined : ['device', 'type'].find(option => !options[option])
-  if (missing !== undefined) throw reject(`missing required option: "${missing}"`)
-  return {
-    name,
-    labels: body.textMap('Labels'),
-    ...(names.length === 0 ? {} : { options }),
-    isShared: REMOTE_TYPES.includes(options.type ?? ''),
-  }
+  const problem = driver === 'local' ? validateLocalOptions(options) : null
+  if (problem !== null) throw reject(problem)
+  return { name, labels: body.textMap('Labels'), driver, options }
 }

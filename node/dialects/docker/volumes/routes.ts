@@ -1,4 +1,4 @@
-/** The volume routes. Each volume is on one node, and the containers that mount it run on that node. */
+/** The volume routes. Unless a volume is on shared storage, its containers run on the node that has it. */
 
 import { json } from '../../../api/requests/reply.ts'
 import { type Route, route } from '../../../api/requests/route.ts'
@@ -21,7 +21,9 @@ export const volumeRoutes = (deps: DockerDeps): readonly Route[] => {
     }),
     route('GET', '/volumes/:name', volumes.places.access, async (request, { name = '' }) => {
       const volume = findVolume(gateway.state(), name, request.caller)
-      return json(viewOf(volume, await volumes.places.run(request, undefined)))
+      // docker-compose 1 compares the options with its file, and so needs their credentials.
+      const options = (await volumes.revealOptions.run(request, { name: volume.name })) ?? volume.options
+      return json(viewOf({ ...volume, options }, await volumes.places.run(request, undefined)))
     }),
     route('POST', '/volumes/create', volumes.create.access, request => create(deps, request)),
     route('POST', '/volumes/prune', volumes.remove.access, request => prune(deps, request)),

@@ -5,6 +5,7 @@
 import {
   type Labels,
   type NodeId,
+  redactOptions,
   type State,
   VOLUME_KIND,
   volumeNameOf,
@@ -21,6 +22,9 @@ export type DockerVolume = {
   /** The node that has the data. Null if no pod has used the volume yet, or if each node has its own. */
   readonly node: NodeId | null
   readonly labels: Labels
+  /** The volume plugin, if any. */
+  readonly driver?: string
+  /** Credentials are redacted. */
   readonly options: Readonly<Record<string, string>> | null
   readonly createdAtMs: number
   /** False if the volume is only referenced by a workload that has not run yet. */
@@ -38,7 +42,8 @@ export const allVolumes = (state: State, caller: Scoped): readonly DockerVolume[
         name: spec.name,
         node: spec.node,
         labels: spec.labels ?? {},
-        options: spec.options ?? null,
+        ...(spec.driver === undefined ? {} : { driver: spec.driver }),
+        options: spec.options === undefined ? null : redactOptions(spec.driver, spec.options),
         createdAtMs,
         isMade: true,
       })
@@ -52,7 +57,9 @@ export const allVolumes = (state: State, caller: Scoped): readonly DockerVolume[
 /** Returns the namespace-qualified names of the volumes that the workload's first slot mounts. */
 export const volumesOf = ({ name, pod }: WorkloadSpec): readonly string[] =>
   pod.containers.flatMap(({ mounts = [] }) =>
-    mounts.flatMap(({ source }) => ('volume' in source ? [volumeNameOf(name, 1, source)] : [])),
+    mounts.flatMap(({ source }) =>
+      'volume' in source && source.nfs === undefined ? [volumeNameOf(name, 1, source)] : [],
+    ),
   )
 
 /** Splits off the node prefix that classic Swarm used, as in `ash/data`. */
@@ -95,11 +102,11 @@ export const usersOfVolumes = (state: State): ReadonlyMap<string, readonly Conta
 
 /** `paths` maps volume names to their directories on their nodes. */
 export const viewOf = (
-  { name, labels, options, createdAtMs }: DockerVolume,
+  { name, labels, driver = 'local', options, createdAtMs }: DockerVolume,
   paths: ReadonlyMap<string, string>,
 ): object => ({
   CreatedAt: new Date(createdAtMs).toISOString().replace(/\.\d+/, ''),
-  Driver: 'local',
+  Driver: driver,
   Labels: Object.keys(labels).length === 0 ? null : labels,
   Mountpoint: paths.get(name) ?? '',
   Name: name,

@@ -72,6 +72,8 @@ const mountShape = {
   volume: objectName.optional(),
   /** If true, each pod gets its own volume. */
   perSlot: flag,
+  /** An NFS export to mount in place of the volume, such as `server:/path`. */
+  nfs: loose.optional(),
   ...policyShape,
   /** The name of a directory that the containers share. It is removed with the pod. */
   emptyDir: matching(/^[\w.-]{1,63}$/, 'a name of letters, digits and dashes').optional(),
@@ -98,7 +100,7 @@ type FileFields = z.infer<z.ZodObject<typeof fileSourceShape>>
 
 /** The options that each type of source accepts. */
 const SOURCES = {
-  volume: ['perSlot', ...POLICY_FIELDS],
+  volume: ['perSlot', 'nfs', ...POLICY_FIELDS],
   emptyDir: ['memory', 'options'],
   hostPath: ['create'],
   config: ['kind', 'keys', 'mode', 'user', 'optional'],
@@ -120,8 +122,8 @@ const validateSource = (fields: Partial<Fields>, names = SOURCE_NAMES): string |
 }
 
 const sourceOf = (fields: Fields): MountSource => {
-  const { volume, perSlot, emptyDir, memory, options, hostPath, create, projected } = fields
-  if (volume !== undefined) return omitUndefined({ volume, perSlot })
+  const { volume, perSlot, nfs, emptyDir, memory, options, hostPath, create, projected } = fields
+  if (volume !== undefined) return omitUndefined({ volume, perSlot, nfs })
   if (emptyDir !== undefined) return omitUndefined({ emptyDir, memoryBytes: memory, options })
   if (hostPath !== undefined) return omitUndefined({ hostPath, create })
   return projected === undefined ? filesOf(fields) : { projected }

@@ -172,6 +172,12 @@ export type VolumeView = VolumeProtectionView & {
   /** The node that is currently copying the files. */
   readonly movingTo: string | null
   readonly shared: boolean
+  /** A volume plugin, or `local` for a mount such as NFS. Absent for a volume on a node's disk. */
+  readonly driver?: string
+  /** The driver's options, without credentials. */
+  readonly options?: Readonly<Record<string, string>>
+  /** Set if only one node at a time mounts the shared storage. */
+  readonly exclusive?: boolean
   /** Null if the size is unknown. */
   readonly bytes: number | null
   /** The live pods that use the volume, such as `web.2`. */

@@ -1,4 +1,5 @@
 /** Translates a container's mounts into engine mounts: volumes, host directories, and in-memory files. */
+
 import { mkdir, realpath, rm } from 'node:fs/promises'
 import { userInfo } from 'node:os'
 import { dirname, join } from 'node:path'
@@ -15,6 +16,7 @@ import type { MountedFile, MountedFiles, RunMount } from '../../pod-sandbox.ts'
 import type { ContainerKey, ContainerRun, PodKey } from '../../runtime.ts'
 import { linkSocket, showsApiSocket, socketMount } from './api-socket.ts'
 import type { PodDeps } from './deps.ts'
+import { provideSharedVolume } from './shared-volumes.ts'
 import { ensureFolder } from './volume-access.ts'
 import type { VolumeContainers } from './volume-containers.ts'
 import type { EngineVolumes } from './volumes.ts'
@@ -128,14 +130,18 @@ export const createMounts = (deps: MountDeps): Mounts => {
     if (source.type === 'volume' || source.type === 'empty') {
       const Source =
         source.type === 'volume'
-          ? await volumes.provide(source.name, source.options)
+          ? await (source.shared
+              ? provideSharedVolume(deps, source)
+              : volumes.provide(source.name, source.options))
           : await volumes.empty(run.key, source.name, source.memoryBytes, source.options)
       // An empty directory must not inherit the image's files or permissions at that path.
       const VolumeOptions = {
-        ...(source.type === 'empty' ? { NoCopy: true } : {}),
+        ...(source.type === 'empty' || source.shared?.isUntouched ? { NoCopy: true } : {}),
         ...(await subPathOption(run, mount.subPath)),
       }
-      if (mount.subPath !== undefined) await ensureFolder({ engine, containers }, Source, mount.subPath)
+      const isShared = source.type === 'volume' && source.shared !== undefined
+      if (mount.subPath !== undefined)
+        await ensureFolder({ engine, containers }, Source, mount.subPath, isShared)
       const options = Object.keys(VolumeOptions).length === 0 ? {} : { VolumeOptions }
       return { Type: 'volume', Source, Target, ReadOnly: readOnly, ...options }
     }

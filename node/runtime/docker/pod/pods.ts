@@ -2,6 +2,7 @@
  * Manages a pod's resources on an engine other than its containers: the sandbox (pause container), volumes, and
  * in-memory files.
  */
+
 import type { ContainerCreateOptions } from 'dockerode'
 import { listContainers } from '../../engine/calls.ts'
 import type { ContainerRun, PodKey, Runtime } from '../../runtime.ts'
@@ -13,6 +14,7 @@ import { createMounts } from './mounts.ts'
 import { createProgramImage } from './program-image.ts'
 import { createSandboxes, type Sandboxes } from './sandbox.ts'
 import { createSecretVariables, type SecretVariables } from './secret-variables.ts'
+import { provideSharedVolume } from './shared-volumes.ts'
 import { resolveUser } from './user.ts'
 import { shareVolume, sharingGroup } from './volume-access.ts'
 import { createVolumeContainers } from './volume-containers.ts'
@@ -65,8 +67,9 @@ export const createPods = (deps: PodDeps): Pods => {
       for (const mount of run.mounts ?? []) {
         const { source, path } = mount
         const group = sharingGroup(run, mount)
-        if (group === null || source.type !== 'volume') continue
-        const volume = () => volumes.provide(source.name, source.options)
+        if (group === null || source.type !== 'volume' || source.shared?.isUntouched) continue
+        const volume = () =>
+          source.shared ? provideSharedVolume(deps, source) : volumes.provide(source.name, source.options)
         await shareVolume({ engine, containers }, { container: containerId, path, volume }, group)
       }
     },

@@ -81,13 +81,17 @@ const statFolder = async (
   }
 }
 
-/** Creates a directory in a volume if it is missing. `path` is relative to the volume's root. */
+/**
+ * Creates a directory in a volume if it is missing. `path` is relative to the volume's root. The root of shared storage
+ * keeps its permissions.
+ */
 export const ensureFolder = async (
   { engine, containers }: Parts,
   volume: string,
   path: string,
+  isShared: boolean,
 ): Promise<void> => {
-  const { container, close } = await containers.open(volume, SHARED_FOLDER)
+  const { container, close } = await containers.open(volume, SHARED_FOLDER, { noCopy: isShared })
   try {
     const exists = await engine
       .call('stat a directory', abortSignal =>

@@ -18,9 +18,9 @@ export type OpenVolume = {
 export type VolumeContainers = {
   /**
    * Creates a helper with the volume mounted at `folder`. An empty volume is populated with what the helper's image has
-   * at that path.
+   * at that path, unless `noCopy` is set.
    */
-  open(volume: string, folder: string): Promise<OpenVolume>
+  open(volume: string, folder: string, how?: { readonly noCopy: boolean }): Promise<OpenVolume>
   /**
    * Keeps a tmpfs volume mounted for the pod's lifetime. The engine empties such a volume when its last container
    * stops.
@@ -49,12 +49,15 @@ export const createVolumeContainers = (
     volume: string,
     folder: string,
     labels: Readonly<Record<string, string>>,
+    NoCopy = false,
   ): Promise<ContainerCreateOptions> => ({
     Image: await image.ensure((await abilities()).architecture),
     Labels: { ...labels },
     HostConfig: {
       NetworkMode: 'none',
-      Mounts: [{ Type: 'volume', Source: volume, Target: folder }],
+      Mounts: [
+        { Type: 'volume', Source: volume, Target: folder, ...(NoCopy ? { VolumeOptions: { NoCopy } } : {}) },
+      ],
       SecurityOpt: ['no-new-privileges'],
       RestartPolicy: { Name: 'no' },
       LogConfig: { Type: 'none', Config: {} },
@@ -62,14 +65,14 @@ export const createVolumeContainers = (
   })
 
   return {
-    async open(volume, folder) {
+    async open(volume, folder, how) {
       cleanup ??= removeStale()
       await cleanup.catch(() => {
         cleanup = null
       })
       const labels = { [LABEL.cluster]: owner.cluster, [LABEL.node]: owner.node, [LABEL.serves]: volume }
       const name = `${volume}.${++count}`
-      const id = await launcher.create(name, await optionsFor(volume, folder, labels))
+      const id = await launcher.create(name, await optionsFor(volume, folder, labels, how?.noCopy))
       // Podman populates a volume only when the container starts.
       if ((await abilities()).isPodman) await launcher.start(id, volume)
       return { container: engine.docker.getContainer(id), close: () => remove(id) }

@@ -7,7 +7,6 @@ import { type Field, fieldTable } from '../../../../api/manifests/fields.ts'
 
 const FOR_WINDOWS = { warned: 'it is for Windows' } as const
 const NO_FIXED_ADDRESS = { warned: 'containers have no fixed addresses' } as const
-const NO_DRIVER = { warned: 'create the volume with its driver first, using docker volume create' } as const
 
 /** The `HostConfig` options that Tutti passes through to the engine. */
 const OPTIONS = Object.fromEntries(
@@ -22,7 +21,7 @@ const MOUNTS: Readonly<Record<string, Field>> = {
   'HostConfig.Binds': 'pod.containers[].mounts',
   'HostConfig.Tmpfs': 'pod.containers[].mounts',
   'HostConfig.VolumesFrom': 'pod.containers[].mounts',
-  'HostConfig.VolumeDriver': { ...NO_DRIVER, unless: 'local' },
+  'HostConfig.VolumeDriver': 'stored',
   'HostConfig.Mounts': 'pod.containers[].mounts',
   'HostConfig.Mounts[].Consistency': 'stored',
   'HostConfig.Mounts[].BindOptions.NonRecursive': {
@@ -34,7 +33,7 @@ const MOUNTS: Readonly<Record<string, Field>> = {
   },
   'HostConfig.Mounts[].VolumeOptions.NoCopy': { warned: 'a new volume has the files of the image' },
   'HostConfig.Mounts[].VolumeOptions.Labels': 'stored',
-  'HostConfig.Mounts[].VolumeOptions.DriverConfig': { ...NO_DRIVER, unless: { Name: 'local' } },
+  'HostConfig.Mounts[].VolumeOptions.DriverConfig': 'stored',
 }
 
 const NETWORKING: Readonly<Record<string, Field>> = {

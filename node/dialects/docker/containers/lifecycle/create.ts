@@ -8,6 +8,7 @@ import { getImage } from '../../images/find.ts'
 import { findContainer } from '../../model/find.ts'
 import type { DockerDeps } from '../../protocol/deps.ts'
 import { clientApiOf } from '../../protocol/versions.ts'
+import { declareMounted } from '../../volumes/mount-drivers.ts'
 import { adaptBody } from '../documents/by-version.ts'
 import { containerToCreate } from '../documents/create.ts'
 import { checkFreeName, randomName } from './names.ts'
@@ -22,10 +23,15 @@ export const createContainer = async (deps: DockerDeps, request: ApiRequest): Pr
   const name = checkFreeName(gateway.state(), requested, caller)
   const { body, warnings: ofVersion } = adaptBody(document as JsonMap, clientApiOf(request))
   const { pin, image } = await getImage(deps, request, document.Image)
+  const declared = await declareMounted(deps, request, {
+    workload: name,
+    document: body,
+    path: ['HostConfig'],
+  })
   const input = {
     name,
     ...containerToCreate({
-      body,
+      body: declared.document,
       image: (image.Config ?? {}) as JsonMap,
       state: gateway.state(),
       caller,
@@ -41,7 +47,10 @@ export const createContainer = async (deps: DockerDeps, request: ApiRequest): Pr
     throw thrown
   })
   return json(
-    { Id: findContainer(gateway.state(), name, caller).id, Warnings: [...warnings, ...ofVersion] },
+    {
+      Id: findContainer(gateway.state(), name, caller).id,
+      Warnings: [...warnings, ...ofVersion, ...declared.warnings],
+    },
     201,
   )
 }

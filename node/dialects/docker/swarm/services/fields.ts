@@ -89,10 +89,7 @@ export const SERVICE_FIELDS = fieldTable({
   'TaskTemplate.ContainerSpec.Mounts[].VolumeOptions.Labels': {
     warned: 'create the volume with docker volume create --label',
   },
-  'TaskTemplate.ContainerSpec.Mounts[].VolumeOptions.DriverConfig': {
-    warned: 'create the volume with docker volume create --driver',
-    unless: { Name: 'local' },
-  },
+  'TaskTemplate.ContainerSpec.Mounts[].VolumeOptions.DriverConfig': 'stored',
   'TaskTemplate.ContainerSpec.Mounts[].ClusterOptions': { refused: 'use a volume' },
   'TaskTemplate.ContainerSpec.Mounts[].ImageOptions': { refused: 'copy the files into the image' },
   'TaskTemplate.ContainerSpec.Healthcheck.Test': 'pod.containers[].health',

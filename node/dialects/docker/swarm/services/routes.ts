@@ -1,4 +1,5 @@
 /** The routes that create, update and remove swarm services. */
+
 import type { Workload } from '../../../../../scheduler/index.ts'
 import { DocumentReader } from '../../../../api/manifests/document-reader.ts'
 import { isMap, type Json, type JsonMap } from '../../../../api/manifests/json.ts'
@@ -12,6 +13,7 @@ import { conflict, type Failure, hasCode, insteadOf, invalid } from '../../../..
 import { randomName } from '../../containers/lifecycle/names.ts'
 import type { DockerDeps } from '../../protocol/deps.ts'
 import { outOfSequence, readVersion } from '../../protocol/object-version.ts'
+import { declareMounted } from '../../volumes/mount-drivers.ts'
 import { findService } from './find.ts'
 import { constraintWarnings } from './place.ts'
 import { hasReferences, withNames } from './references.ts'
@@ -38,24 +40,31 @@ export const serviceRoutes = (deps: DockerDeps): readonly Route[] => {
     return keepCredentials(request, named, row, operations)
   }
 
+  const declare = (request: ApiRequest, workload: string, document: Json) =>
+    declareMounted(deps, request, {
+      workload,
+      document: document as JsonMap,
+      path: ['TaskTemplate', 'ContainerSpec'],
+    })
+
   const create: Handler = async request => {
     const body = serviceSpecOf(await request.body())
     // The document would be merged into a row that has been removed on other nodes.
     const isTaken = gateway.state().workloads.has(ownName(nameOf(body), request.caller))
     if (isTaken || (await usesOtherRows(request))) await readForWrite(deps, request)
-    const { document, applied } = await withOwnCredentials(deps, request, async () => {
+    const { document, applied, warnings } = await withOwnCredentials(deps, request, async () => {
       const given = await readDocument(request, null)
       const name = nameOf(given) || randomName(gateway.state(), randomId)
-      const document = { ...(given as JsonMap), Name: name }
+      const { document, warnings } = await declare(request, name, { ...(given as JsonMap), Name: name })
       const input = { name, document, translation: SERVICES, lock: 0 }
       const applied = await workloads.applyDocument
         .run(request, input)
         .catch(insteadOf('E_CONFLICT', taken(name)))
-      return { document, applied }
+      return { document, applied, warnings }
     })
     const state = gateway.state()
     const ID = serviceId(state, findService(state, applied.name, request.caller))
-    const Warnings = [...applied.warnings, ...warningsOf(document)]
+    const Warnings = [...applied.warnings, ...warnings, ...warningsOf(document)]
     return json({ ID, ...(Warnings.length === 0 ? {} : { Warnings }) }, 201)
   }
 
@@ -78,14 +87,15 @@ export const serviceRoutes = (deps: DockerDeps): readonly Route[] => {
       const document = await readDocument(request, row)
       if (nameOf(document) !== name)
         throw invalid({ message: 'renaming services is not supported', why: `the service is called ${name}` })
-      const input = { name, document, translation: SERVICES, lock }
+      const declared = await declare(request, name, document)
+      const input = { name, document: declared.document, translation: SERVICES, lock }
       const { warnings } = await workloads.applyDocument.run(request, input).catch(thrown => {
         if (!hasCode(thrown, 'E_CONFLICT')) throw thrown
         // Throws E_NOT_FOUND if the conflict was the service's removal.
         findService(gateway.state(), text, request.caller)
         throw outOfSequence('the service')
       })
-      const Warnings = [...warnings, ...warningsOf(document)]
+      const Warnings = [...warnings, ...declared.warnings, ...warningsOf(document)]
       return json({ Warnings: Warnings.length === 0 ? null : Warnings })
     })
   }

@@ -1,7 +1,9 @@
 /** Validation rules for `spec` fields that several controller kinds share. */
+
 import { isSame } from '../../../../../scheduler/index.ts'
 import { type Json, type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
 import type { FieldProblem, Kind } from '../../core/kind.ts'
+import { type Requirement, requirementsOf, selects } from '../../selectors/match.ts'
 import { invalidValue, problemsIn, required } from '../../validation/problems.ts'
 import {
   absent,
@@ -17,11 +19,6 @@ import {
 } from '../../validation/rules.ts'
 import { templateProblems } from '../pod-spec/problems.ts'
 
-type Requirement = { readonly key: string; readonly operator: string; readonly values?: readonly string[] }
-
-const requirementsOf = ({ matchExpressions = [] }: JsonMap): readonly Requirement[] =>
-  matchExpressions as Json as readonly Requirement[]
-
 const requirementProblems = ({ operator, values = [] }: Requirement, path: string): Problems => {
   const hasValues = values.length > 0
   if (operator === 'In' || operator === 'NotIn')
@@ -32,15 +29,6 @@ const requirementProblems = ({ operator, values = [] }: Requirement, path: strin
     return hasValues ? [invalidValue(`${path}.values`, values, `must be empty for ${operator}`)] : []
   return [invalidValue(`${path}.operator`, operator, 'must be In, NotIn, Exists or DoesNotExist')]
 }
-
-const selects = (selector: JsonMap, labels: JsonMap): boolean =>
-  Object.entries(mapOf(selector, 'matchLabels')).every(([key, value]) => labels[key] === value) &&
-  requirementsOf(selector).every(({ key, operator, values = [] }) => {
-    const value = labels[key]
-    if (operator === 'Exists') return value !== undefined
-    if (operator === 'DoesNotExist') return value === undefined
-    return (value !== undefined && values.includes(String(value))) === (operator === 'In')
-  })
 
 /** Formats labels in Go syntax, as kube-apiserver's error messages do. */
 const formatGoLabels = (labels: Json | undefined): string => {

@@ -1,4 +1,5 @@
 /** Implements list, get, watch, write and delete for a controller kind, on top of Tutti workloads. */
+
 import { DEFAULT_NAMESPACE, isTemplate, type State, type Workload } from '../../../../../scheduler/index.ts'
 import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
 import { acceptDocument } from '../../../../api/manifests/shared-workload.ts'
@@ -12,6 +13,7 @@ import { reapplyHpa } from '../autoscale/scale.ts'
 import { hasAutoscalers } from '../autoscale/targets.ts'
 import { withClassPriority } from '../pod-spec/priority-class.ts'
 import { podWarnings } from '../pod-spec/warnings.ts'
+import { claimTemplateWarnings } from '../volumes/binding.ts'
 import { retainClaims } from '../volumes/claim-templates.ts'
 import { isOrphaning, noteRemoval, removalChangeOf } from '../workloads/removals.ts'
 import { withoutSelector } from '../workloads/selector.ts'
@@ -80,7 +82,10 @@ export const workloadKind = (deps: KubernetesDeps, controller: Controller): Kind
       const { document, isPaused, ...desired } = desiredStateOf(requested, current)
       // Finalizers delay the deletion of the object, but its pods stop immediately.
       const isStopped = desired.isStopped || received.metadata.deletionTimestamp !== undefined
-      const podIssues = podWarnings(state, podSpecOf(document), podSpecPathOf(document))
+      const podIssues = [
+        ...podWarnings(state, podSpecOf(document), podSpecPathOf(document)),
+        ...claimTemplateWarnings(state, document),
+      ]
       if (isDryRun) return [...acceptDocument(translation, current, document as Json).warnings, ...podIssues]
       const row = current?.spec.name ?? freeWorkloadName(state, kind.kind, namespace, name)
       const wasPaused = current?.isPaused ?? false

@@ -121,6 +121,7 @@ const volumeRules = ({ name, ...sources }: JsonMap): Rules => {
   return {
     name: label,
     hostPath: fields({ path: needed() }),
+    nfs: fields({ server: needed(), path: needed() }),
     configMap: fields({ name: needed() }),
     secret: fields({ secretName: needed() }),
     persistentVolumeClaim: fields({ claimName: needed() }),

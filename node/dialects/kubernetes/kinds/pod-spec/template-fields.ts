@@ -90,7 +90,7 @@ const NO_DRIVER = {
 } as const
 /** Volume types for which Tutti has no driver. */
 const OTHER_VOLUMES =
-  'csi iscsi fc rbd cephfs glusterfs gitRepo flexVolume awsElasticBlockStore azureDisk azureFile gcePersistentDisk cinder vsphereVolume flocker quobyte photonPersistentDisk portworxVolume scaleIO storageos nfs'.split(
+  'csi iscsi fc rbd cephfs glusterfs gitRepo flexVolume awsElasticBlockStore azureDisk azureFile gcePersistentDisk cinder vsphereVolume flocker quobyte photonPersistentDisk portworxVolume scaleIO storageos'.split(
     ' ',
   )
 
@@ -104,6 +104,7 @@ const VOLUME: Rows = {
   projected: 'pod.containers[].mounts',
   persistentVolumeClaim: 'pod.containers[].mounts',
   ephemeral: 'pod.containers[].mounts',
+  nfs: 'pod.containers[].mounts',
   image: { refused: 'copy the files in an init container' },
   ...Object.fromEntries(OTHER_VOLUMES.map(name => [name, NO_DRIVER])),
 }

@@ -1,4 +1,5 @@
 /** The PersistentVolumeClaim kind, backed by Tutti volumes. A claim binds to the node of the first pod that uses it. */
+
 import {
   DEFAULT_NAMESPACE,
   inNamespace,
@@ -7,10 +8,11 @@ import {
   type State,
   volumeKey,
 } from '../../../../../scheduler/index.ts'
-import type { Json, JsonMap } from '../../../../api/manifests/json.ts'
+import { type Json, type JsonMap, mapOf } from '../../../../api/manifests/json.ts'
 import { formatBytes, parseQuantity } from '../../../../api/manifests/kubernetes-quantity.ts'
 import { readPolicyAnnotations, withPolicyAnnotations } from '../../../../api/manifests/volume-policy-text.ts'
 import { OPERATOR, VIEWER } from '../../../../api/operations/operation.ts'
+import { dependentsOf } from '../../../../api/operations/volumes/drivers.ts'
 import type { ApiRequest } from '../../../../api/requests/request.ts'
 import { messageOf } from '../../../../diagnostics/errors.ts'
 import {
@@ -23,7 +25,9 @@ import {
 } from '../../core/kind.ts'
 import { DIALECT, type KubernetesObject, manifestOf, namedMetadata, writtenIn } from '../../core/object.ts'
 import { timeOf, withOutput } from '../../core/row-metadata.ts'
+import { transactional } from '../../requests/transaction.ts'
 import { forbiddenField, problemsIn, required } from '../../validation/problems.ts'
+import { bindNewClaim, STATIC_VOLUMES } from './binding.ts'
 import { claimTemplateOf } from './claim-templates.ts'
 import { column, formatModes } from './columns.ts'
 import { allClaims, claimNameOf, findClaim, isVolume, partOf, type VolumeRow, volumeNameOf } from './rows.ts'
@@ -50,8 +54,9 @@ const COLUMNS: readonly Column[] = [
   { ...column('VolumeMode', object => String(specOf(object).volumeMode ?? '<unset>')), isWide: true },
 ]
 
-const isUsed = ({ pods }: State, { spec }: VolumeRow): boolean =>
-  [...pods.values()].some(pod => !isEnded(pod.state) && pod.volumes?.includes(spec.name))
+const isUsed = (state: State, { spec }: VolumeRow): boolean =>
+  dependentsOf(state, spec).length > 0 ||
+  [...state.pods.values()].some(pod => !isEnded(pod.state) && pod.volumes?.includes(spec.name))
 
 export const claims = (deps: KubernetesDeps): Kind => {
   const { operations, gateway, consensus, clock, log } = deps
@@ -74,7 +79,7 @@ export const claims = (deps: KubernetesDeps): Kind => {
     })
   }
 
-  return {
+  const kind: Kind = {
     ...NAMES,
     columns: COLUMNS,
     access: { read: VIEWER, write: OPERATOR },
@@ -95,17 +100,21 @@ export const claims = (deps: KubernetesDeps): Kind => {
       const policy = readPolicyAnnotations(document.metadata.annotations ?? {}, 'metadata.annotations')
       const isKnown =
         storageClassName === BUILT_IN_CLASS || state.objects.has(`storageclasses/${String(storageClassName)}`)
+      const { storage, warnings } =
+        row === null ? await bindNewClaim(deps, request, document, isDryRun) : { warnings: [] }
       if (!isDryRun)
         await operations.volumes.put.run(request, {
           name: row?.spec.name ?? inNamespace(namespace, name),
           bytes: parseQuantity(resources?.requests?.storage),
           labels,
           manifest: manifestOf(document),
+          ...(storage === undefined ? {} : { storage }),
           policy,
           lock,
         })
+      const isStatic = storage ?? row?.spec.persistentVolume ?? row?.spec.unbound
       const missing = `there is no StorageClass ${JSON.stringify(storageClassName)}`
-      return isKnown ? [] : [`${missing}: the files are on the disk of a node`]
+      return isKnown || isStatic ? warnings : [`${missing}: the files are on the disk of a node`, ...warnings]
     },
     async remove({ request, object, isDryRun }) {
       const { name, namespace = DEFAULT_NAMESPACE } = object.metadata
@@ -128,6 +137,9 @@ export const claims = (deps: KubernetesDeps): Kind => {
       removeOnceUnused({ ...request, signal: new AbortController().signal }, row)
     },
   }
+  // A binding writes the claim and its PersistentVolume.
+  const { put } = transactional(deps, kind, () => STATIC_VOLUMES.list(gateway.state()).length === 0)
+  return { ...kind, put: put! }
 }
 
 function claimWithDefaults(
@@ -164,11 +176,12 @@ export const claimObject = (state: State, row: VolumeRow): KubernetesObject => {
   const written = (template ?? writtenIn(row)) as Partial<KubernetesObject>
   const labels = row.spec.labels ?? template?.metadata?.labels
   const requested: Spec = {
-    accessModes: row.spec.shared ? ['ReadWriteMany'] : ['ReadWriteOnce'],
+    accessModes: row.spec.shared && !row.spec.exclusive ? ['ReadWriteMany'] : ['ReadWriteOnce'],
     resources: { requests: { storage: bytes === undefined ? UNLIMITED : formatBytes(bytes) } },
     ...(written.spec as JsonMap | undefined),
   }
-  const storage = requested.resources?.requests?.storage ?? UNLIMITED
+  const offered = mapOf(STATIC_VOLUMES.read(state, row.spec.persistentVolume ?? ''), 'spec', 'capacity')
+  const storage = offered.storage ?? requested.resources?.requests?.storage ?? UNLIMITED
   const volumeName = volumeNameOf(state, row)
   const spec = { ...requested, ...(volumeName === null ? {} : { volumeName }) }
   const status: JsonMap =

@@ -52,6 +52,7 @@ export const partOf = (plural: string, { spec: { name } }: VolumeRow): string =>
 
 /** The name of the claim's PersistentVolume. Null while the claim is unbound. */
 export const volumeNameOf = (state: State, row: VolumeRow): string | null =>
-  row.spec.node === null && !row.spec.shared
+  row.spec.persistentVolume ??
+  ((row.spec.node === null && !row.spec.shared) || row.spec.unbound
     ? null
-    : `pvc-${uidOf(state, row, partOf('persistentvolumeclaims', row))}`
+    : `pvc-${uidOf(state, row, partOf('persistentvolumeclaims', row))}`)

@@ -42,7 +42,9 @@ export const readMounts = (
         ? previous.source
         : readSource(volume, name, facts)
     const propagation = 'hostPath' in source ? PROPAGATIONS[fields.text('mountPropagation', '')] : undefined
-    const isReadOnly = fields.flag('readOnly') || volume.map('persistentVolumeClaim').flag('readOnly')
+    const isReadOnly =
+      fields.flag('readOnly') ||
+      ['persistentVolumeClaim', 'nfs'].some(type => volume.map(type).flag('readOnly'))
     const options = omitUnset({ subPath: fields.text('subPath', ''), readOnly: isReadOnly, propagation })
     return { path: fields.text('mountPath'), source, ...options }
   })
@@ -60,6 +62,8 @@ const readSource = (volume: DocumentReader, name: string, facts: PodFacts): Moun
     const create = Object.hasOwn(CREATED, type) ? CREATED[type] : undefined
     return { hostPath: fields.text('path'), ...(create === undefined ? {} : { create }) }
   }
+  if (volume.has('nfs'))
+    return { volume: name, nfs: `${volume.map('nfs').text('server')}:${volume.map('nfs').text('path')}` }
   if (volume.has('configMap')) return readConfig(volume.map('configMap'), 'config')
   if (volume.has('secret')) return readConfig(volume.map('secret'), 'secret')
   if (volume.has('downwardAPI')) return readPodFiles(volume.map('downwardAPI'), facts)

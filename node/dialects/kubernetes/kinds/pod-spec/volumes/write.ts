@@ -47,7 +47,8 @@ export class WrittenVolumes {
 
 /** Generates a volume name. A prefix for the source type avoids collisions with names that clients choose. */
 const nameFor = (source: MountSource): string => {
-  if ('volume' in source) return source.perSlot ? source.volume : toDnsLabel('volume', source.volume)
+  if ('volume' in source)
+    return source.perSlot || source.nfs !== undefined ? source.volume : toDnsLabel('volume', source.volume)
   if ('hostPath' in source) return toDnsLabel('host', source.hostPath)
   if ('config' in source) return toDnsLabel(source.kind ?? 'config', source.config)
   if ('projected' in source) return 'projected'
@@ -67,7 +68,13 @@ const writeProjected = (source: FileSource): JsonMap => {
   return { [kind]: secretName === undefined ? others : { name: secretName, ...others } }
 }
 
+const writeNfs = (nfs: string): JsonMap => {
+  const at = nfs.indexOf(':/')
+  return { nfs: { server: nfs.slice(0, at), path: nfs.slice(at + 1) } }
+}
+
 const writeSource = (source: MountSource): JsonMap => {
+  if ('nfs' in source) return writeNfs(source.nfs)
   if ('volume' in source)
     return source.perSlot
       ? { ephemeral: { volumeClaimTemplate: { spec: { accessModes: ['ReadWriteOnce'] } } } }
