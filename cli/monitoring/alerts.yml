@@ -107,3 +107,50 @@ groups:
         annotations:
           summary: The certificate of {{ $labels.host }} cannot be ordered or renewed, or is invalid.
           try: tutti sites
+      - alert: TuttiVolumeBackupFailed
+        expr: max by (volume) (tutti_volume_backup_failed) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The last backup of the volume {{ $labels.volume }} failed.
+          try: tutti doctor
+      - alert: TuttiVolumeBackupOverdue
+        expr: max by (volume) (tutti_volume_backup_overdue) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: The backup of the volume {{ $labels.volume }} is overdue.
+          try: tutti doctor
+      - alert: TuttiStateBackupFailed
+        expr: max by (target) (tutti_state_backup_failed) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The last backup of the cluster's state to {{ $labels.target }} failed.
+          try: tutti doctor
+      - alert: TuttiStateBackupOverdue
+        expr: max by (target) (tutti_state_backup_overdue) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: The backup of the cluster's state to {{ $labels.target }} is overdue.
+          try: tutti doctor
+      - alert: TuttiVolumeCopyStale
+        expr: max by (volume) (tutti_volume_copy_stale) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The newest standby copy of the volume {{ $labels.volume }} is stale, so the volume may not fail over.
+          try: tutti doctor
+      - alert: TuttiVolumeCopiesMissing
+        # The first copy of a large volume takes a while.
+        expr: max by (volume) (tutti_volume_missing_copies) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: The volume {{ $labels.volume }} lacks {{ $value }} standby copies.
+          try: tutti doctor

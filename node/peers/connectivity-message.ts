@@ -3,6 +3,7 @@ import { fields, flag, list, number, orNull, type ShapeOf, text, when } from './
 
 const ECHO_LENGTH_MAX = 256 * 1024
 const PROBES_MAX = 1_000
+const PROGRAMS_MAX = 16
 
 /** The result of one node probing one peer. */
 const probe = fields({
@@ -28,6 +29,8 @@ export const report = fields(
   {
     /** The node's longest recent event loop lag. Older versions omit it. */
     lagMs: number,
+    /** The programs for backups and standby copies that the node lacks. Older versions omit it. */
+    lacks: list(text, PROGRAMS_MAX),
   },
 )
 

@@ -2,9 +2,9 @@
  * Probes the connectivity to other nodes over the cluster's transport, with one small and one large message. The large
  * message detects MTU problems: a network that drops large packets still passes small ones, and so appears to work.
  */
-import { readFile } from 'node:fs/promises'
+import { access, constants, readFile } from 'node:fs/promises'
 import { networkInterfaces } from 'node:os'
-import { join } from 'node:path'
+import { delimiter, join } from 'node:path'
 import { isLoopback, type State } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
 import { messageOf } from '../diagnostics/errors.ts'
@@ -22,6 +22,8 @@ export type SurveyDeps = {
 
 /** The maximum number of peers that are probed. */
 export const PEERS_QUERIED_MAX = 16
+/** The report also says which of these programs the node lacks, because `tutti doctor` requests it from each peer. */
+const PROGRAMS = ['restic', 'rsync']
 const SMALL_MS = 1_000
 const LARGE_MS = 1_000
 /** Large enough to fill many packets at any MTU. */
@@ -48,12 +50,23 @@ const othersOf = (state: State, self: string): readonly Peer[] =>
 const survey = async (deps: SurveyDeps): Promise<ConnectivityReport> => {
   const state = deps.state()
   const own = [...state.nodes.values()].find(({ id }) => id === deps.self)
-  const [mtu, sights] = await Promise.all([
+  const [mtu, sights, installed] = await Promise.all([
     own === undefined ? null : readMtu(own.address),
     Promise.all(othersOf(state, deps.self).map(peer => probe(deps, peer))),
+    Promise.all(PROGRAMS.map(isInstalled)),
   ])
-  return { mtu, sights, lagMs: deps.loopLagMs() }
+  return { mtu, sights, lagMs: deps.loopLagMs(), lacks: PROGRAMS.filter((_, at) => !installed[at]) }
 }
+
+const isInstalled = (program: string): Promise<boolean> =>
+  Promise.any(
+    (process.env.PATH ?? '/usr/bin:/bin')
+      .split(delimiter)
+      .map(folder => access(join(folder, program), constants.X_OK)),
+  ).then(
+    () => true,
+    () => false,
+  )
 
 const probe = async ({ peers, clock }: SurveyDeps, peer: Peer): Promise<PeerConnectivity> => {
   const startedMs = clock.monotonicMs()

@@ -92,7 +92,11 @@ story('every metric in the rules and the dashboard exists', async () => {
   assert.ok(names.size > 15)
   // Host processes share the host's network and disks, so they have no such counters.
   const containerOnly = /^tutti_container_(received|sent|read|written)_bytes_total$/
-  for (const name of names) if (!containerOnly.test(name)) await awaitSeries(name, found => found.length > 0)
+  // This cluster has no backups. test/unit/api/operations/volume-health.test.ts checks these names.
+  const protection = /^tutti_(volume|state_backup)_/
+  for (const name of names)
+    if (!containerOnly.test(name) && !protection.test(name))
+      await awaitSeries(name, found => found.length > 0)
 })
 
 story('promtool accepts the configuration, the rules and the metrics', async () => {
@@ -150,5 +154,34 @@ story(
     assert.is(code, 0, stdout + stderr)
   },
 )
+
+story('failed and overdue backups and stale copies raise alerts, and healthy ones do not', async () => {
+  const ALERTS = [
+    ['TuttiVolumeBackupFailed', 'tutti_volume_backup_failed', 'volume'],
+    ['TuttiVolumeBackupOverdue', 'tutti_volume_backup_overdue', 'volume'],
+    ['TuttiStateBackupFailed', 'tutti_state_backup_failed', 'target'],
+    ['TuttiStateBackupOverdue', 'tutti_state_backup_overdue', 'target'],
+    ['TuttiVolumeCopyStale', 'tutti_volume_copy_stale', 'volume'],
+    ['TuttiVolumeCopiesMissing', 'tutti_volume_missing_copies', 'volume'],
+  ]
+  const tests = ALERTS.map(([alert, metric, label]) => ({
+    interval: '1m',
+    input_series: ['good', 'bad'].map((name, value) => ({
+      series: `${metric}{${label}="${name}"}`,
+      values: `${value}x70`,
+    })),
+    promql_expr_test: [
+      {
+        expr: `count by (${label}) (ALERTS{alertname="${alert}",alertstate="firing"})`,
+        eval_time: '65m',
+        exp_samples: [{ labels: `{${label}="bad"}`, value: 1 }],
+      },
+    ],
+  }))
+  const file = join(folder, 'volume-alerts.test.yml')
+  writeFileSync(file, JSON.stringify({ rule_files: ['alerts.yml'], tests }))
+  const { code, stdout, stderr } = await run('promtool', ['test', 'rules', file], { timeoutMs: 30_000 })
+  assert.is(code, 0, stdout + stderr)
+})
 
 story.run()

@@ -10,6 +10,7 @@ import { certificateFamilies } from './certificates.ts'
 import { policyFamilies, reloadFamilies } from './enforcement.ts'
 import { actorFamilies, apiFamilies, gossipFamilies, programFamilies, raftFamilies } from './own.ts'
 import { CONTENT_TYPE, type Family, formatMetrics } from './text.ts'
+import { volumeFamilies } from './volumes.ts'
 import { clusterFamilies, containerFamilies, machineFamilies } from './work.ts'
 import { workloadCounts } from './workload-counts.ts'
 
@@ -57,6 +58,7 @@ export const collectMetrics = async (deps: DialectDeps): Promise<readonly Family
     ...(isLeader ? policyFamilies(input.state) : []),
     ...(isLeader ? clusterFamilies(input, workloadCounts(input.state)) : []),
     ...certificates,
+    ...(isLeader ? volumeFamilies(input.state, input.nowMs) : []),
   ]
 }
 

@@ -9,6 +9,7 @@ import type { CriticalRegion } from '../quorum.ts'
 import { abridge, checkMtu, checkReach, type NodeConnectivity } from './connectivity.ts'
 import { type Diagnosis, failure, ok, warning } from './diagnosis.ts'
 import { checkPolicies, checkReloads, type Enforcement } from './enforcement.ts'
+import { checkProtection, type Protection } from './volumes.ts'
 
 export type Findings = {
   readonly hasQuorum: boolean
@@ -54,6 +55,7 @@ export type Findings = {
     readonly problems: readonly string[]
   }
   readonly enforcement: Enforcement
+  readonly protection: Protection
   /** One message for each problem of a site (HTTP ingress route). Null if there are no sites. */
   readonly siteProblems: readonly string[] | null
   readonly loopLagMs: number
@@ -353,4 +355,7 @@ const CHECKS: readonly Check[] = [
   checkReplicas,
 ]
 
-export const diagnose = (findings: Findings): readonly Diagnosis[] => CHECKS.map(check => check(findings))
+export const diagnose = (findings: Findings): readonly Diagnosis[] => [
+  ...CHECKS.map(check => check(findings)),
+  ...checkProtection(findings.protection, findings.views),
+]

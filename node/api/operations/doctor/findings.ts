@@ -19,6 +19,7 @@ import type { NodeConnectivity } from './connectivity.ts'
 import type { Findings } from './doctor.ts'
 import { findEnforcement } from './enforcement.ts'
 import { findOpenEngines, measureFsync, probeListeners, readFreeSpace, readMode } from './host-checks.ts'
+import { findProtection } from './volumes.ts'
 
 const PEER_TIMEOUT_MS = 1_500
 /** Longer than `PEER_TIMEOUT_MS`, because a peer probes its own peers before it responds. */
@@ -98,6 +99,7 @@ export const collectFindings = async (deps: FindingsDeps, view: ViewInput, call:
       problems: deps.networkProblems(),
     },
     enforcement: findEnforcement(state),
+    protection: findProtection(state, status.voters, view.nowMs),
     siteProblems,
     loopLagMs: deps.loopLagMs(),
     runtime,

@@ -24,6 +24,7 @@ const HEALTHY: Findings = {
   lowDisks: [],
   network: { own: { pods: 'addresses', services: 'kernel' }, withoutAddresses: [], problems: [] },
   enforcement: { failedReloads: [], policyProblems: [] },
+  protection: { backups: null, copyProblems: null, needs: { restic: [], rsync: [] } },
   siteProblems: null,
   loopLagMs: 3,
   runtime: { isReachable: true, text: 'docker 29 answers' },
