@@ -176,6 +176,12 @@ const SAMPLES: { readonly [Route in keyof typeof ACCESS]: Sample } = {
   'POST /volumes/:name/backups': { path: '/volumes/data/backups', body: {}, status: 400 },
   'DELETE /volumes/:name/backups': { path: '/volumes/data/backups?id=4f2a9c1e', status: 400 },
   'POST /volumes/:name/restore': { path: '/volumes/data/restore', body: {}, status: 400 },
+  'GET /volumes/:name/move': { path: '/volumes/data/move' },
+  'GET /set-aside': {},
+  'DELETE /volumes/:name/set-aside/:node/:label': {
+    path: '/volumes/data/set-aside/ash/aside-1',
+    status: 404,
+  },
   'DELETE /volumes/:name': { path: '/volumes/data' },
   'GET /recovery': {},
   'GET /tokens': {},

@@ -5,7 +5,7 @@ import type { ImageView } from '../schema/images.ts'
 import type { NameView } from '../schema/names.ts'
 import type { ServiceRequest, ServiceTargetView, ServiceView } from '../schema/services.ts'
 import type { SiteShareRequest, SiteView } from '../schema/sites.ts'
-import type { VolumePolicyRequest } from '../schema/volumes.ts'
+import type { SetAsideDataView, VolumeMoveView, VolumePolicyRequest } from '../schema/volumes.ts'
 
 /** Service discovery, load balancing and the reverse proxy. */
 export type ServiceEndpoints = {
@@ -98,6 +98,12 @@ export type StorageEndpoints = {
     }
     json: WriteResult
   }
+  /** Get the progress of a volume's move. */
+  'GET /volumes/:name/move': { id: 'getVolumeMove'; json: VolumeMoveView }
+  /** List the files that promotions and restores have set aside, also those of removed volumes. */
+  'GET /set-aside': { id: 'listSetAsideData'; json: List<SetAsideDataView> }
+  /** Delete set-aside files of a volume from a node. */
+  'DELETE /volumes/:name/set-aside/:node/:label': { id: 'removeSetAsideData'; json: WriteResult }
   /** Remove a volume with its files. */
   'DELETE /volumes/:name': {
     id: 'removeVolume'

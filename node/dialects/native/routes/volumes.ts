@@ -60,6 +60,21 @@ export const volumeRoutes = (deps: DialectDeps): readonly Route[] => {
       const input = { name, to: fields.text('to'), isForced: fields.flag('force') }
       return written(await volumes.move.run(callOf(request), input))
     }),
+    route('GET', '/volumes/:name/move', volumes.readMove.access, async (request, { name = '' }) =>
+      json({ name, ...(await volumes.readMove.run(callOf(request), { name })) }),
+    ),
+    route('GET', '/set-aside', volumes.listSetAside.access, async request => {
+      const rows = await volumes.listSetAside.run(callOf(request), undefined)
+      const views = rows.map(({ atMs, ...row }) => ({ ...row, at: new Date(atMs).toISOString() }))
+      return json(listOf(viewInputOf(deps), views))
+    }),
+    route(
+      'DELETE',
+      '/volumes/:name/set-aside/:node/:label',
+      volumes.removeSetAside.access,
+      async (request, { name = '', node = '', label = '' }) =>
+        written(await volumes.removeSetAside.run(callOf(request), { name, on: node, label })),
+    ),
     route('DELETE', '/volumes/:name', volumes.remove.access, async (request, { name = '' }) =>
       written(await volumes.remove.run(callOf(request), { name, isForced: queryFlag(request, 'force') })),
     ),

@@ -1,4 +1,4 @@
-/** The API types for the backups and standby copies of volumes. */
+/** The API types for the backups, standby copies, moves and set-aside data of volumes. */
 import type { VolumePolicy } from '../../../../scheduler/index.ts'
 
 /** A volume's policy, with the fields of a workload file's mount. Null removes a field. */
@@ -44,4 +44,29 @@ export type VolumeProtectionView = {
   readonly pending: { readonly type: 'promote' | 'restore'; readonly error: string | null } | null
   /** Diverged files that nodes have set aside. They are never deleted automatically. */
   readonly setAside: readonly { readonly node: string; readonly label: string; readonly at: string }[]
+}
+
+export type VolumeMoveView = {
+  readonly name: string
+  /** The node that stores the volume. */
+  readonly node: string | null
+  /** The target of the move. Null if the volume is not moving. */
+  readonly to: string | null
+  /** The pods run until the phase `switching`. Null if the volume is not moving. */
+  readonly phase: 'fetching-images' | 'copying' | 'switching' | null
+  /** The bytes that the target has received for this volume. Null if unknown. */
+  readonly receivedBytes: number | null
+  /** Why the last attempt failed. The move is retried until it is cancelled. */
+  readonly error: string | null
+}
+
+/** Files that a promotion or restore has replaced. They are never deleted automatically. */
+export type SetAsideDataView = {
+  readonly volume: string
+  readonly node: string
+  readonly label: string
+  /** When the files were set aside, in RFC 3339 format. */
+  readonly at: string
+  /** The directory on the node. Null if the node does not respond. */
+  readonly path: string | null
 }
