@@ -76,6 +76,12 @@ export type StorageEndpoints = {
       node?: string
       /** If true, each node has its own copy. */
       shared?: boolean
+      /** A Docker volume plugin. With this or `options`, creating an equal volume again succeeds. */
+      driver?: string
+      /** The driver's options. Without a plugin: `type`, `device` and `o`, as for Docker's `local` driver. */
+      options?: Record<string, string>
+      /** If true, only one node at a time mounts the shared storage. */
+      exclusive?: boolean
       /** Backups and standby copies. */
       policy?: VolumePolicyRequest
     }

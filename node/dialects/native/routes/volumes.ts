@@ -1,9 +1,11 @@
 /** Routes for volumes. */
 
+import { redactOptions } from '../../../../scheduler/index.ts'
 import type { DialectDeps } from '../../../api/dialect.ts'
 import type { DocumentReader } from '../../../api/manifests/document-reader.ts'
 import { isMap, type JsonMap } from '../../../api/manifests/json.ts'
 import { viewInputOf } from '../../../api/operations/view-input.ts'
+import { pluginOf } from '../../../api/operations/volumes/drivers.ts'
 import { json } from '../../../api/requests/reply.ts'
 import { queryFlag, readFields } from '../../../api/requests/request.ts'
 import type { Route } from '../../../api/requests/route.ts'
@@ -33,6 +35,10 @@ export const volumeRoutes = (deps: DialectDeps): readonly Route[] => {
           node: nameOf(spec.node),
           movingTo: nameOf(spec.movingTo ?? status?.move?.to),
           shared: spec.shared === true,
+          ...((spec.driver ?? spec.options) === undefined
+            ? {}
+            : { driver: spec.driver ?? 'local', options: redactOptions(spec.driver, spec.options ?? {}) }),
+          ...(spec.exclusive ? { exclusive: true } : {}),
           bytes,
           users,
           ...protectionViewOf(input, { spec, status }),
@@ -41,7 +47,15 @@ export const volumeRoutes = (deps: DialectDeps): readonly Route[] => {
       return json(listOf(input, views))
     }),
     route('POST', '/volumes', volumes.create.access, async request => {
-      const fields = await readFields(request, ['name', 'node', 'shared', 'policy'])
+      const fields = await readFields(request, [
+        'name',
+        'node',
+        'shared',
+        'policy',
+        'driver',
+        'options',
+        'exclusive',
+      ])
       const input = {
         name: fields.text('name'),
         on: fields.textOrNull('node'),
@@ -49,6 +63,20 @@ export const volumeRoutes = (deps: DialectDeps): readonly Route[] => {
         policy: readPolicy(fields),
       }
       if (input.name === '') throw invalidField('name', 'name must be the name of the volume')
+      const storage = {
+        driver: fields.text('driver', ''),
+        options: fields.textMap('options'),
+        isExclusive: fields.flag('exclusive'),
+      }
+      if (pluginOf(storage.driver) !== undefined || Object.keys(storage.options).length > 0) {
+        if (Object.keys(input.policy).length > 0)
+          throw invalidField(
+            'policy',
+            'only a volume on the disk of a node can have backups or standby copies',
+          )
+        return written(await volumes.declare.run(callOf(request), { ...input, ...storage }))
+      }
+      if (storage.isExclusive) throw invalidField('exclusive', 'exclusive requires a driver or options')
       return written(await volumes.create.run(callOf(request), input))
     }),
     route('POST', '/volumes/:name/policy', volumes.setPolicy.access, async (request, { name = '' }) => {
