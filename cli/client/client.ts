@@ -74,6 +74,7 @@ import type {
   VolumeJobLine,
   VolumeRestoreRequest,
 } from '../../node/dialects/native/schema/volume-backups.ts'
+import type { SetAsideDataView, VolumeMoveView } from '../../node/dialects/native/schema/volumes.ts'
 import type { HttpRequest } from './http.ts'
 import { type ClientOptions, type Query, Requester, searchOf } from './requester.ts'
 
@@ -246,6 +247,10 @@ export class Client {
     name: string,
     request: { readonly to: string; readonly force: boolean },
   ): Promise<WriteResult> => this.#api.write('POST', at`volumes/${name}/move`, request)
+  volumeMove = (name: string): Promise<VolumeMoveView> => this.#api.one(at`volumes/${name}/move`)
+  setAsideData = (): Promise<readonly SetAsideDataView[]> => this.#api.list('set-aside')
+  removeSetAsideData = ({ volume, node, label }: SetAsideDataView): Promise<WriteResult> =>
+    this.#api.write('DELETE', at`volumes/${volume}/set-aside/${node}/${label}`)
   volumeBackups = (name: string, target: string | null): Promise<VolumeBackupList> =>
     this.#api.exchange({
       method: 'GET',

@@ -15,6 +15,8 @@ const PATH_PARAMETERS: Readonly<Record<string, string>> = {
   target: 'A workload, a slot such as `web.2`, or a pod id. Encode the slash after a namespace as `%2F`.',
   tenant: 'A namespace, or a Mesos role.',
   id: 'The id of the token.',
+  node: 'The name of the node.',
+  label: 'The label of the set-aside data.',
 }
 
 /** The parameters that the server reads for every route. Only writes have a request id. */

@@ -1,31 +1,92 @@
 /**
- * `tutti volume move`: copies a volume's data to another node. Its pods are stopped during the copy, and then run on
- * that node.
+ * `tutti volume move`: moves a volume and its pods to another node, and shows the progress. The pods run while most of
+ * the files are copied.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import { Failure } from '../../../node/diagnostics/errors.ts'
+import type { VolumeMoveView } from '../../../node/dialects/native/schema/volumes.ts'
 import { argument, type Command, type CommandContext, option } from '../../command.ts'
-import { DEPLOY_TIMEOUT_MS, DETACH_OPTION, report } from '../../output/report.ts'
+import { escapeLine } from '../../output/escape.ts'
+import { DETACH_OPTION, report } from '../../output/report.ts'
+import { bytes } from '../../output/time.ts'
 import { nodeName } from '../../target.ts'
 
 const POLL_MS = 250
+/** Large volumes take hours. A move that makes no progress ends the command much earlier. */
+const TIMEOUT_MS = 24 * 3_600_000
+/** How long a move may fail without progress before the command gives up. It covers several retries by the target. */
+const FAILING_MS_MAX = 30_000
 
-/** Resolves when the volume is on the target node. Throws E_CONFLICT if the move is cancelled. */
-const untilMoved = async (
-  name: string,
-  target: string,
-  { client, signal }: CommandContext,
-): Promise<void> => {
-  for (;;) {
+const PHASES = {
+  'fetching-images': 'fetching the images while the pods run',
+  copying: 'copying the files while the pods run',
+  switching: 'stopping the pods and copying the rest',
+}
+
+/** A node of an earlier version has no route for the progress. */
+const fetchMove = (name: string, { client }: CommandContext): Promise<VolumeMoveView | undefined> =>
+  client.volumeMove(name).catch(async thrown => {
+    if (!(thrown instanceof Failure) || thrown.code !== 'E_NOT_FOUND') throw thrown
     const volume = (await client.volumes()).find(each => each.name === name)
-    if (volume?.node === target && volume.movingTo === null) return
-    if (volume?.movingTo !== target)
-      throw new Failure('E_CONFLICT', {
-        message: `volume ${name} is no longer moving to ${target}`,
-        why: volume === undefined ? 'it was removed' : 'another command changed the move',
-        try: 'tutti volume ls',
-      })
-    await pause(POLL_MS, undefined, { signal })
+    return (
+      volume && {
+        name,
+        node: volume.node,
+        to: volume.movingTo,
+        phase: 'switching',
+        receivedBytes: null,
+        error: null,
+      }
+    )
+  })
+
+/** A terminal redraws one line. Other outputs get a line per phase. */
+const createProgress = ({ terminal, errorStyle }: CommandContext) => {
+  let last: VolumeMoveView | undefined
+  const clear = (): void => void (terminal.isErrorTTY && terminal.note('\r\u001b[K'))
+  const show = (move: VolumeMoveView): void => {
+    const { phase, receivedBytes, error } = move
+    clear()
+    if (error !== null && error !== last?.error)
+      terminal.note(`${errorStyle.paint('bad', 'warning:')} ${escapeLine(error)}; retrying\n`)
+    const line = `  ${PHASES[phase ?? 'switching']}${receivedBytes ? `: ${bytes(receivedBytes)}` : ''}`
+    if (terminal.isErrorTTY) terminal.note(line)
+    else if (phase !== last?.phase) terminal.note(`${line}\n`)
+    last = move
+  }
+  return { show, clear }
+}
+
+const keepsFailing = ({ name, node, to, phase, error }: VolumeMoveView): Failure =>
+  new Failure('E_CONFLICT', {
+    message: `volume ${name} has not moved to ${to}, and its pods ${phase === 'switching' ? 'are stopped' : 'keep running'}`,
+    why: error ?? '',
+    try: `fix that, and the move continues; or cancel it: tutti volume move ${name} ${node}`,
+  })
+
+/** Resolves when the volume is on the target node. Throws E_CONFLICT if the move is cancelled or keeps failing. */
+const untilMoved = async (name: string, target: string, session: CommandContext): Promise<void> => {
+  const progress = createProgress(session)
+  let advancedMs = performance.now()
+  let mostBytes = 0
+  try {
+    for (;;) {
+      const move = await fetchMove(name, session)
+      if (move?.node === target && move.to === null) return
+      if (move?.to !== target)
+        throw new Failure('E_CONFLICT', {
+          message: `volume ${name} is no longer moving to ${target}`,
+          why: move === undefined ? 'it was removed' : 'another command changed the move',
+          try: 'tutti volume ls',
+        })
+      progress.show(move)
+      if (move.error === null || (move.receivedBytes ?? 0) > mostBytes) advancedMs = performance.now()
+      mostBytes = Math.max(mostBytes, move.receivedBytes ?? 0)
+      if (performance.now() - advancedMs > FAILING_MS_MAX) throw keepsFailing(move)
+      await pause(POLL_MS, undefined, { signal: session.signal })
+    }
+  } finally {
+    progress.clear()
   }
 }
 
@@ -36,7 +97,7 @@ export const command: Command = {
   ],
   options: [DETACH_OPTION, option('--force', 'move without the data, if its node has left the cluster')],
   examples: ['tutti volume move data birch', 'tutti volume move -d data birch'],
-  timeoutMs: DEPLOY_TIMEOUT_MS,
+  timeoutMs: TIMEOUT_MS,
   async run({ args, flags }, session) {
     const [name = '', node = ''] = args
     const target = nodeName(node)
