@@ -65,6 +65,7 @@ export const LAYERS: Readonly<Record<string, readonly string[]>> = {
     'autoscale/',
     'network/',
     'volumes/',
+    'backups/',
     'ca/',
     'control/',
     'data-directory/',

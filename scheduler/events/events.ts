@@ -22,6 +22,7 @@ import type { ClusterEvent, Command } from '../state/commands.ts'
 import type { State } from '../state/state.ts'
 import { slotKey } from '../state/tables.ts'
 import type { VolumeCommand } from '../state/volume-commands.ts'
+import { backupRecordPhrases } from './backup-phrases.ts'
 import { machinePhrases } from './machine-phrases.ts'
 import { rolloutEvent } from './rollout-phrases.ts'
 import { missedPhrases } from './run-phrases.ts'
@@ -185,6 +186,8 @@ const objectPhrases = (
       subject: objectKey(after.spec),
       ...phrase,
     }))
+  const backups = backupRecordPhrases(before, after)
+  if (backups !== null) return backups
   // Internal writes by `apply`, such as assigning a volume's node or a service's address, produce no event.
   if (before && after && !isModified(before, after)) return []
   const subject = objectKey((after ?? before)!.spec)

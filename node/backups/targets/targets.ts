@@ -132,7 +132,7 @@ class BackupTargets implements Targets {
   #inTurn<T>(location: RepositoryLocation, path: string, work: () => Promise<T>): Promise<T> {
     const id = repositoryIdOf(location, path)
     const result = (this.#queues.get(id) ?? Promise.resolve()).then(work)
-    const done = result
+    const done: Promise<unknown> = result
       .catch(() => undefined)
       .then(() => this.#queues.get(id) === done && this.#queues.delete(id))
     this.#queues.set(id, done)

@@ -108,7 +108,7 @@ const advance = async (
   const admission = createAdmission()
   commit(tokenCommand(admission, atMs))
   commit({ type: 'node/Join', node, ...admission })
-  commit({ type: 'node/Verdict', id: self, state: 'dead' })
+  commit({ type: 'node/Verdict', id: self, state: 'dead', reason: 'it has not started yet' })
 
   const consensus: VaultDeps['consensus'] = {
     state: () => state,

@@ -46,6 +46,11 @@ export const ATTR = debianPackages('attr and acl', {
 /** For a file system with reflinks on a loop device. */
 export const MKFS_XFS = program('mkfs.xfs', 'xfsprogs')
 export const SQLITE = program('sqlite3')
+export const SSH = debianPackages("OpenSSH's client, and a library of its server", {
+  packages: ['openssh-client', 'libwrap0'],
+  files: ['ssh', 'ssh-keygen', '/usr/share/doc/libwrap0'],
+})
+export const SSHD = unpackedProgram('sshd', 'openssh-server', '../sbin/sshd')
 /** An S3 server. */
 export const SEAWEEDFS = condaPackage('seaweedfs', '4.18', 'weed')
 

@@ -47,6 +47,7 @@ export const TIER_PATHS: Readonly<Record<Tier, readonly string[]>> = {
     'test/security/',
     'test/upgrade/',
     // Root or other programs.
+    'test/contract/backups/targets.test.ts',
     'test/contract/docker/guard.test.ts',
     'test/contract/docker/program.test.ts',
     'test/contract/docker/registry.test.ts',
