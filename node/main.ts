@@ -35,6 +35,7 @@ import { guardProcess } from './lifecycle/uncaught-exceptions.ts'
 import { LoopLag } from './measures/loop-lag.ts'
 import { hostOf } from './presence/facts.ts'
 import { reportFailures } from './presence/report-failures.ts'
+import { startDisasterRecovery } from './recovery/targets/start.ts'
 import { detectRuntime } from './runtime/detect.ts'
 import { connectStats, recordHistory } from './stats/connect.ts'
 import { reachableUrl } from './transport/host-port.ts'
@@ -152,6 +153,16 @@ const run = async (resources: NodeResources, ended: RunningNode['ended']): Promi
   opened.push(backups.stop)
   const volumeBackups = connectVolumeBackups({ ...local, consensus, volumes, targets: backups.targets })
   opened.push(volumeBackups.stop)
+  opened.push(
+    startDisasterRecovery({
+      ...local,
+      consensus,
+      vault: node.vault,
+      node: facts,
+      targets: backups.targets,
+      restoreLatest: async (volume, signal) => (await volumeBackups.load()).restoreLatest(volume, signal),
+    }),
+  )
   for (const follow of [followPodNetworks, followPodLimits]) opened.push(follow({ ...local, consensus }).stop)
   const history = await recordHistory({ ...local, consensus, takeRequests: network.takeSiteRequests })
   opened.push(history.stop)
@@ -168,6 +179,7 @@ const run = async (resources: NodeResources, ended: RunningNode['ended']): Promi
     loopLagMs: () => lag.maxMs(),
     handleVolume: volumes.answer,
     volumeBackups: volumeBackups.load,
+    backupTargets: backups.targets,
     networkProblems: network.problems,
     chaos,
     clock,

@@ -1,4 +1,5 @@
 /** Which targets get backups of the cluster's state, how those backups fare, and which volumes await a restore. Pure. */
+import { createHash } from 'node:crypto'
 import { managedVolumes, type State, VOLUME_KIND } from '../../scheduler/index.ts'
 import {
   NODES_TARGET,
@@ -27,6 +28,16 @@ export const listStateTargets = (state: State): readonly string[] => {
       : resolveTargetName(state, policy.backup.target) === NODES_TARGET,
   )
   return [...TARGET_KIND.list(state).map(({ spec }) => spec.name), ...(usesNodes ? [NODES_TARGET] : [])]
+}
+
+/** A digest of what a restore cannot do without: the recovery key, the targets, and the volumes that have backups. */
+export const digestInputs = (state: State): string => {
+  const targets = TARGET_KIND.list(state).map(({ modifiedIndex }) => modifiedIndex)
+  const volumes = managedVolumes(state).flatMap(({ spec, createdIndex, status }) =>
+    status?.backup?.last === undefined ? [] : [[spec.name, createdIndex]],
+  )
+  const inputs = [state.cluster?.recoveryKey?.id, targets, volumes]
+  return createHash('sha256').update(JSON.stringify(inputs)).digest('hex').slice(0, 16)
 }
 
 /** A backup is overdue when two in a row are missing. */

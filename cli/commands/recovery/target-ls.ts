@@ -8,7 +8,15 @@ import { age } from '../../output/time.ts'
 
 const formatState = ({ stateBackup, stateFailure, isStateOverdue }: BackupTargetView): string | null => {
   const last = stateBackup && `${age(Date.now() - Date.parse(stateBackup.at))} ago`
-  return [last, stateFailure && 'failing', isStateOverdue && 'overdue'].filter(Boolean).join(', ') || null
+  return (
+    [
+      last,
+      stateFailure ? 'failing' : stateBackup?.isComplete === false && 'next is due',
+      isStateOverdue && 'overdue',
+    ]
+      .filter(Boolean)
+      .join(', ') || null
+  )
 }
 
 const columns: readonly Column<BackupTargetView>[] = [

@@ -9,10 +9,9 @@ import {
   STATE_PATH,
   TARGET_KIND,
 } from '../../backups/records.ts'
-import { listStateTargets } from '../../backups/state-health.ts'
+import { digestInputs, listStateTargets } from '../../backups/state-health.ts'
 import { writeRecord } from '../../backups/targets/vault-keys.ts'
 import type { RecoveryParts, Task } from './parts.ts'
-import { digestInputs } from './state-due.ts'
 
 export const listRepositoryTasks = (parts: RecoveryParts): readonly Task[] => {
   const state = parts.consensus.state()

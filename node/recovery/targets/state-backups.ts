@@ -10,13 +10,13 @@ import {
   type StateBackupRecord,
   TARGET_TAG,
 } from '../../backups/records.ts'
-import { listStateBackups } from '../../backups/state-health.ts'
+import { digestInputs, listStateBackups } from '../../backups/state-health.ts'
 import type { Repository } from '../../backups/targets/repository.ts'
 import { writeRecord } from '../../backups/targets/vault-keys.ts'
 import { Failure, failureOf } from '../../diagnostics/errors.ts'
 import { encodeBackup } from '../backup-file.ts'
 import type { RecoveryParts, Task } from './parts.ts'
-import { digestInputs, isStateBackupDue } from './state-due.ts'
+import { isStateBackupDue } from './state-due.ts'
 
 type Last = NonNullable<StateBackupRecord['last']>
 

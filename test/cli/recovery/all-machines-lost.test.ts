@@ -32,7 +32,7 @@ let cluster: LocalCluster
 let clusterId: string
 
 const nodeNamed = (name: string) => cluster.node(NAMES.indexOf(name))
-const api = () => cluster.node(0).client(AbortSignal.timeout(30_000))
+const api = () => cluster.node(0).client(AbortSignal.timeout(30_000)).with({ consistency: 'linear' })
 
 const shell = (host: string, line: string): Promise<Finished> => {
   const { connection, directory } = nodeNamed(host)
@@ -63,7 +63,11 @@ const follow = async (steps: typeof RESTORE): Promise<void> => {
 const untilTarget = (name: string, what: string, holds: (target: BackupTargetView) => boolean) => {
   let seen: BackupTargetView | undefined
   const poll = async (): Promise<BackupTargetView | null> => {
-    seen = (await api().backupTargets().catch(() => [])).find(target => target.name === name)
+    seen = (
+      await api()
+        .backupTargets()
+        .catch(() => [])
+    ).find(target => target.name === name)
     return seen !== undefined && holds(seen) ? seen : null
   }
   return until(what, WITHIN_MS, poll, () => JSON.stringify(seen), 250)
@@ -83,7 +87,11 @@ const deploy = async (name: string, node: string): Promise<void> => {
 }
 
 const startsOf = (name: string): readonly string[] =>
-  existsSync(join(desk, `${name}.starts`)) ? readFileSync(join(desk, `${name}.starts`), 'utf8').trim().split('\n') : []
+  existsSync(join(desk, `${name}.starts`))
+    ? readFileSync(join(desk, `${name}.starts`), 'utf8')
+        .trim()
+        .split('\n')
+    : []
 
 const untilStarted = (name: string, count: number) =>
   until(`start ${count} of ${name}`, WITHIN_MS, () => startsOf(name).length >= count || null)
@@ -108,24 +116,27 @@ test.after(async () => {
 })
 
 test('a target with wrong credentials is not stored, and the error does not contain them', async () => {
-  writeFileSync(join(desk, 'wrong.env'), 'AWS_ACCESS_KEY_ID=tutti-test\nAWS_SECRET_ACCESS_KEY=not-the-secret\n')
+  writeFileSync(
+    join(desk, 'wrong.env'),
+    'AWS_ACCESS_KEY_ID=tutti-test\nAWS_SECRET_ACCESS_KEY=not-the-secret\n',
+  )
   const done = await shell('ash', `tutti backup-target set ${s3.url} --credentials wrong.env`)
   assert.match(done.stderr, 'rejected the credentials')
   assert.not.match(done.stderr, 'not-the-secret')
-  assert.equal((await api().backupTargets()).map(({ name }) => name), ['nodes'])
+  assert.equal(
+    (await api().backupTargets()).map(({ name }) => name),
+    ['nodes'],
+  )
 })
 
 test("the state is backed up when a target is set, and again after a volume's first backup", async () => {
   await follow(PREPARE)
-  await tutti('volume backup orders')
-  const first = await untilTarget('default', 'a backup of the state', ({ stateBackup }) => stateBackup !== null)
-  await tutti('volume backup users')
-  const { stateBackup } = await untilTarget(
-    'default',
-    'another backup of the state',
-    target => target.stateBackup?.id !== first.stateBackup?.id,
-  )
-  assert.ok(stateBackup)
+  const isComplete = ({ stateBackup }: BackupTargetView): boolean => stateBackup?.isComplete === true
+  const first = await untilTarget('default', 'a backup of the state', isComplete)
+  await Promise.all([tutti('volume backup orders'), tutti('volume backup users')])
+  const second = await untilTarget('default', 'another backup of the state', isComplete)
+  assert.is.not(second.stateBackup?.id, first.stateBackup?.id)
+  assert.equal([second.volumeCount, second.warnings], [2, []])
 })
 
 test('after all machines are destroyed, another key restores nothing', async () => {
@@ -154,7 +165,11 @@ test('new machines restore the cluster, and each pod starts with its secret on i
 })
 
 test('a pod whose volume has no backup waits, until the user accepts an empty volume', async () => {
-  await untilTarget('default', 'an error for the volume', ({ awaitedVolumes: [volume] }) => volume?.error != null)
+  await untilTarget(
+    'default',
+    'an error for the volume',
+    ({ awaitedVolumes: [volume] }) => volume?.error != null,
+  )
   assert.match((await tutti('backup-target ls')).stderr, 'volume scratch could not be restored on cedar')
   assert.equal(startsOf('scratch'), ['hunter2'])
   await tutti('volume move scratch cedar --force')

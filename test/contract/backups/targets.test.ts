@@ -1,6 +1,15 @@
 /** Backup targets with real restic: on another node over libp2p, in a directory, and on a real SFTP server. */
 import { randomBytes } from 'node:crypto'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statfsSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
@@ -172,7 +181,11 @@ test('a directory must exist, is read through the node that wrote it, and keeps 
   await backUp('disk', 'on a disk')
   const reading = birch.targets.openForReading({ target: 'disk', node: ash.id }, PATH)
   assert.is(String(await using(reading, ['dump', 'latest', '/file'])), 'on a disk')
-  assert.equal(await birch.targets.find(PATH), [{ target: 'disk', node: birch.id }], 'a shared mount counts once')
+  assert.equal(
+    await birch.targets.find(PATH),
+    [{ target: 'disk', node: birch.id }],
+    'a shared mount counts once',
+  )
   writeFileSync(join(disk, 'other'), Buffer.alloc(7.5 * 1024 * 1024))
   await rejects(backUp('disk', 'more'), 'E_BACKUP_FULL', /is full/)
 })
@@ -180,7 +193,11 @@ test('a directory must exist, is read through the node that wrote it, and keeps 
 test('the target of another cluster is rejected', async () => {
   const url = directory('foreign')
   await plainRestic(join(url, 'cluster'), 'another password', 'init')
-  await rejects(ash.targets.verify('foreign', validateTarget({ url })), 'E_BACKUP_PASSWORD', /does not accept/)
+  await rejects(
+    ash.targets.verify('foreign', validateTarget({ url })),
+    'E_BACKUP_PASSWORD',
+    /does not accept/,
+  )
 })
 
 test('SFTP works only with the pinned host key and the right user key', async () => {

@@ -52,10 +52,23 @@ export const startSftpServer = async (directory: string) => {
     'Subsystem sftp internal-sftp',
   ]
   writeFileSync(join(directory, 'sshd_config'), `${config.join('\n')}\n`)
-  const args = ['--map-user=daemon', '--map-group=daemon', need(SSHD), '-De', '-f', `${directory}/sshd_config`]
+  const args = [
+    '--map-user=daemon',
+    '--map-group=daemon',
+    need(SSHD),
+    '-De',
+    '-f',
+    `${directory}/sshd_config`,
+  ]
   const stop = await serve('unshare', args, () => accepts(port))
   const path = join(directory, 'sftp')
-  return { url: `sftp://daemon@127.0.0.1:${port}/${path}`, path, sshKey: user.secret, hostKey: host.public, stop }
+  return {
+    url: `sftp://daemon@127.0.0.1:${port}/${path}`,
+    path,
+    sshKey: user.secret,
+    hostKey: host.public,
+    stop,
+  }
 }
 
 /** SeaweedFS, which requires these credentials. */

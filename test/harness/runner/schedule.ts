@@ -53,14 +53,11 @@ const DEADLINE_SECONDS_DEFAULT = 240
 const DEADLINE_SECONDS: PathTable<number> = {
   'test/apps/': 900,
   'test/chaos/': 600,
-  // Two clusters, one after the other, and about forty runs of restic.
-  'test/cli/recovery/': 600,
   // It downloads packages while other files run.
   'test/cli/install/': 480,
   // Twenty deploys of four pods, one after another.
   'test/clients/builds/small-disk.test.ts': 600,
   'test/compat/': 720,
-  'test/contract/backups/targets.test.ts': 480,
   // One suite for three runtimes, which mostly waits for containers.
   'test/contract/runtime.test.ts': 480,
   'test/docs/': 900,

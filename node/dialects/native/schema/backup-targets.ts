@@ -26,7 +26,12 @@ export type BackupTargetView = {
   /** The nodes whose disks have the repositories. Empty for S3 and SFTP. */
   readonly nodes: readonly string[]
   /** The last backup of the cluster's state. */
-  readonly stateBackup: { readonly id: string; readonly at: string } | null
+  readonly stateBackup: {
+    readonly id: string
+    readonly at: string
+    /** False until it includes the current recovery key, all targets, and every volume that has a backup. */
+    readonly isComplete: boolean
+  } | null
   /** The last attempt to back up the state, if it failed. */
   readonly stateFailure: { readonly at: string; readonly code: string; readonly message: string } | null
   readonly isStateOverdue: boolean

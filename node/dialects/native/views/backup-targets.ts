@@ -11,7 +11,7 @@ import {
   STATE_PATH,
   TARGET_KIND,
 } from '../../../backups/records.ts'
-import { listAwaitedVolumes, listStateBackups } from '../../../backups/state-health.ts'
+import { digestInputs, listAwaitedVolumes, listStateBackups } from '../../../backups/state-health.ts'
 import { warningsOf } from '../../../backups/warnings.ts'
 import type { BackupTargetView } from '../schema/backup-targets.ts'
 
@@ -42,7 +42,9 @@ export const backupTargetViews = (state: State, nowMs: number): readonly BackupT
       isDefault,
       volumeCount: new Set(repositories.flatMap(({ path }) => (path === STATE_PATH ? [] : path))).size,
       nodes: [...new Set(repositories.flatMap(({ node }) => (node ? nameOfNode(state, node) : [])))].sort(),
-      stateBackup: last ? { id: last.id, at: isoTime(last.atMs) } : null,
+      stateBackup: last
+        ? { id: last.id, at: isoTime(last.atMs), isComplete: last.inputs === digestInputs(state) }
+        : null,
       stateFailure: failure
         ? { at: isoTime(failure.atMs), code: failure.code, message: failure.message }
         : null,
