@@ -162,6 +162,7 @@ export {
 } from './rules/volumes/groups.ts'
 export { listPromotions, type Promotion } from './rules/volumes/promotion.ts'
 export {
+  areOnlyVolumeReports,
   findVolumeUsers,
   managedVolumes,
   type VolumeObject,

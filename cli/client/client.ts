@@ -74,7 +74,11 @@ import type {
   VolumeJobLine,
   VolumeRestoreRequest,
 } from '../../node/dialects/native/schema/volume-backups.ts'
-import type { SetAsideDataView, VolumeMoveView } from '../../node/dialects/native/schema/volumes.ts'
+import type {
+  SetAsideDataView,
+  VolumeMoveView,
+  VolumePromotionView,
+} from '../../node/dialects/native/schema/volumes.ts'
 import type { HttpRequest } from './http.ts'
 import { type ClientOptions, type Query, Requester, searchOf } from './requester.ts'
 
@@ -207,8 +211,10 @@ export class Client {
     this.#api.write('DELETE', at`${kind}s/${name}`)
   createRecoveryKey = (): Promise<RecoveryKeyCreated> => this.#api.write('POST', 'recovery-key')
   unlock = (key: string): Promise<WriteResult> => this.#api.write('POST', 'unlock', { key })
-  drain = (name: string, request: { readonly withinMs?: number } = {}): Promise<WriteResult> =>
-    this.#api.write('POST', at`nodes/${name}/drain`, request)
+  drain = (
+    name: string,
+    request: { readonly withinMs?: number; readonly moveVolumes?: true } = {},
+  ): Promise<WriteResult> => this.#api.write('POST', at`nodes/${name}/drain`, request)
   activate = (name: string): Promise<WriteResult> => this.#api.write('POST', at`nodes/${name}/activate`)
   removeNode = (name: string, options: { readonly force: boolean }): Promise<WriteResult> =>
     this.#api.write('DELETE', at`nodes/${name}`, undefined, { force: options.force ? 1 : null })
@@ -248,6 +254,12 @@ export class Client {
     request: { readonly to: string; readonly force: boolean },
   ): Promise<WriteResult> => this.#api.write('POST', at`volumes/${name}/move`, request)
   volumeMove = (name: string): Promise<VolumeMoveView> => this.#api.one(at`volumes/${name}/move`)
+  volumePromotion = (name: string, to: string | null): Promise<VolumePromotionView> =>
+    this.#api.one(at`volumes/${name}/promote`, { to })
+  promoteVolume = (
+    name: string,
+    request: { readonly to: string; readonly copyId?: string; readonly force: boolean },
+  ): Promise<WriteResult> => this.#api.write('POST', at`volumes/${name}/promote`, request)
   setAsideData = (): Promise<readonly SetAsideDataView[]> => this.#api.list('set-aside')
   removeSetAsideData = ({ volume, node, label }: SetAsideDataView): Promise<WriteResult> =>
     this.#api.write('DELETE', at`volumes/${volume}/set-aside/${node}/${label}`)

@@ -85,6 +85,7 @@ const WORKLOADS: readonly Row[] = [
   ['volume move', 'move a volume and its pods to another node', () => import('./volume/move.ts')],
   ['volume aside', 'list the data that failovers and restores set aside', () => import('./volume/aside.ts')],
   ['volume rm-aside', 'delete set-aside data of a volume', () => import('./volume/rm-aside.ts')],
+  ['volume promote', 'start a volume on its standby copy', () => import('./volume/promote.ts')],
   ['volume backup', 'back up a volume now', () => import('./volume/backup.ts')],
   ['volume backups', 'list the backups of a volume', () => import('./volume/backups.ts')],
   ['volume restore', 'restore a backup, in place or into a new volume', () => import('./volume/restore.ts')],

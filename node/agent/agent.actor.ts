@@ -10,7 +10,14 @@
  * "row" is its record in the replicated state.
  */
 
-import { isEnded, type NodeId, type Pod, type PodId, versionOfRows } from '../../scheduler/index.ts'
+import {
+  areOnlyVolumeReports,
+  isEnded,
+  type NodeId,
+  type Pod,
+  type PodId,
+  versionOfRows,
+} from '../../scheduler/index.ts'
 import type { ActorContext, ActorRef, Behavior, SpawnOptions } from '../actor/actor.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import { unreachable } from '../diagnostics/errors.ts'
@@ -119,7 +126,8 @@ export const agentActor = (deps: AgentDeps): Behavior<AgentMessage> => {
     }
     holdLeases()
     const version = versionOfRows(state.objects)
-    if (version !== objectsVersion)
+    // The message ends the backoff of waiting containers, which the periodic reports of standbys must not do.
+    if (version !== objectsVersion && !areOnlyVolumeReports(state, objectsVersion))
       for (const child of children.values()) child.ref.send({ type: 'pod/ObjectsChanged' })
     objectsVersion = version
     sweeper.followState(ctx)

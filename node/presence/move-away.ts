@@ -2,6 +2,7 @@
 import {
   type Author,
   FINISH_MS_MAX,
+  findLastCopies,
   isEnded,
   type NodeId,
   type Outcome,
@@ -48,9 +49,16 @@ export const moveAway = async ({ id, consensus, clock, by }: MoveAway): Promise<
     throw new Failure('E_CONFLICT', {
       message: `this node has the only copy of ${volumes.length === 1 ? 'volume' : 'volumes'} ${names}`,
       why: 'the pods that use it could start nowhere else',
-      try: 'tutti volume move VOLUME NODE; to lose the data, stop this node and then, on another: tutti node rm --force',
+      try: 'tutti leave --move-volumes, or tutti volume move VOLUME NODE; to lose the data, stop this node and then, on another: tutti node rm --force',
     })
   }
+  const [last] = findLastCopies(consensus.state(), id)
+  if (last !== undefined)
+    throw new Failure('E_CONFLICT', {
+      message: `this node has a standby copy of volume ${last}`,
+      why: 'no other node that is alive has the files',
+      try: `wait for the volume's node, or: tutti volume promote ${last}, and then tutti leave --move-volumes`,
+    })
   await submitted(
     consensus.submit({ type: 'node/Drain', atMs: clock.wallMs(), id }, { timeoutMs: SUBMIT_TIMEOUT_MS, by }),
   )

@@ -1,4 +1,5 @@
 /** Chooses new nodes for all volumes of a node that is drained or leaves. Groups stay together. */
+
 import type { Resources } from '../model/container.ts'
 import type { Node, NodeId } from '../model/node.ts'
 import { VOLUME_KIND } from '../objects/kinds.ts'
@@ -11,6 +12,7 @@ import {
   pickLowest,
   requestsOfGroup,
 } from '../rules/volumes/hosts.ts'
+import { isPlainVolume } from '../rules/workloads/volume-policies.ts'
 import { add, NOTHING } from '../share/amount.ts'
 import type { State } from '../state/state.ts'
 
@@ -36,6 +38,11 @@ export const planEvacuation = (state: State, id: NodeId): Evacuation => {
     const { spec, status } = group.volumes[0]!
     const blocked = (reason: string): Evacuation => ({ type: 'blocked', volume: spec.name, reason })
     if (group.volumes.some(row => row.status?.pending)) return blocked('it is being promoted or restored')
+    const mounted = group.volumes.find(
+      row => group.owner === id && !isPlainVolume(row.spec) && !row.spec.movingTo && !row.status?.move,
+    )
+    if (mounted !== undefined)
+      return blocked(`${mounted.spec.name} has a driver or mount options, so Tutti does not manage its files`)
     const requests = requestsOfGroup(group)
     const findConflict = buildConflictCheck(state, group)
     const whyNot = (node: Node): string | null => {

@@ -1,4 +1,5 @@
 /** `tutti drain`: marks nodes as unschedulable, and moves their pods to other nodes. */
+
 import { setTimeout as pause } from 'node:timers/promises'
 import type { NodeView, PodView } from '../../../node/dialects/native/schema/api.ts'
 import { ENDED, podCondition } from '../../../node/dialects/native/schema/conditions.ts'
@@ -6,6 +7,7 @@ import { argument, type Command, type CommandContext, option } from '../../comma
 import { escapeLine } from '../../output/escape.ts'
 import { DETACH_OPTION, DRAIN_TIMEOUT_MS, report, type Written } from '../../output/report.ts'
 import { nodeName } from '../../target.ts'
+import { MOVE_VOLUMES_OPTION, waitForVolumes } from './move-volumes.ts'
 
 const POLL_MS = 250
 
@@ -27,11 +29,13 @@ export const command: Command = {
   arguments: [argument('node', 'node name', 'many', { completes: 'node' })],
   options: [
     option('--within <duration>', 'time until the machine terminates; pods still on it then count as lost'),
+    MOVE_VOLUMES_OPTION,
     DETACH_OPTION,
   ],
   examples: [
     'tutti drain ash',
     'tutti drain ash --within 2m     (on a spot interruption notice)',
+    'tutti drain ash --move-volumes',
     'tutti activate ash     (makes it schedulable again)',
   ],
   timeoutMs: DRAIN_TIMEOUT_MS,
@@ -39,10 +43,15 @@ export const command: Command = {
     const names = call.args.map(nodeName)
     const written: Written[] = []
     const withinMs = call.flags.duration('within')
-    const request = withinMs === null ? {} : { withinMs }
+    const movesVolumes = call.flags.is('moveVolumes')
+    const request = {
+      ...(withinMs === null ? {} : { withinMs }),
+      ...(movesVolumes ? { moveVolumes: true as const } : {}),
+    }
     for (const name of names) written.push({ name, result: await session.client.drain(name, request) })
     await report(written, session)
     if (call.flags.is('detach')) return
+    if (movesVolumes) await waitForVolumes(names, session)
     await waitUntilEmpty(names, session)
     session.terminal.note(`${session.errorStyle.done} ${names.join(', ')} empty\n`)
   },

@@ -1,11 +1,18 @@
 /** `tutti leave`: drains the connected node, removes it from the cluster, and stops its daemon. */
+
 import type { Command } from '../../command.ts'
 import { confirm, YES_OPTION } from '../../confirm.ts'
+import { escapeText } from '../../output/escape.ts'
 import { DRAIN_TIMEOUT_MS, report } from '../../output/report.ts'
+import { MOVE_VOLUMES_OPTION, waitForVolumes } from './move-volumes.ts'
 
 export const command: Command = {
-  options: [YES_OPTION],
-  examples: ['tutti leave', 'TUTTI_CONNECT=unix:/var/lib/tutti/tutti.sock tutti leave --yes'],
+  options: [MOVE_VOLUMES_OPTION, YES_OPTION],
+  examples: [
+    'tutti leave',
+    'tutti leave --move-volumes',
+    'TUTTI_CONNECT=unix:/var/lib/tutti/tutti.sock tutti leave --yes',
+  ],
   timeoutMs: DRAIN_TIMEOUT_MS,
   async run(call, session) {
     const status = await session.client.status()
@@ -14,6 +21,11 @@ export const command: Command = {
     if (status.nodes.alive > 1 && (!status.hasQuorum || isNeeded)) {
       const text = `${status.node} is a voter and the cluster tolerates no further failure`
       await confirm({ name: status.node, text }, call, session)
+    }
+    if (call.flags.is('moveVolumes')) {
+      const { message } = await session.client.drain(status.node, { moveVolumes: true })
+      session.terminal.note(`${escapeText(message)}\n`)
+      await waitForVolumes([status.node], session)
     }
     await report([{ name: status.node, result: await session.client.leave() }], session)
   },

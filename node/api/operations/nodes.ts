@@ -1,4 +1,5 @@
 /** Node operations: drain, cordon, labels and taints, and removal from the cluster. */
+
 import {
   compareText,
   freeOn,
@@ -23,8 +24,10 @@ import {
 } from './operation.ts'
 import { checkRemoval } from './quorum.ts'
 import { viewInputOf } from './view-input.ts'
+import { evacuateVolumes } from './volumes/evacuation.ts'
 
-export type NodeChange = Written & { readonly node: Node }
+/** `moves` describes the volume moves that a drain has started. */
+export type NodeChange = Written & { readonly node: Node; readonly moves: readonly string[] }
 
 /** A node's name or id. */
 type Named = { readonly name: string }
@@ -32,6 +35,8 @@ type Named = { readonly name: string }
 type Drain = Named & {
   /** The time until the machine is terminated, as in a spot interruption notice. Absent if the machine stays. */
   readonly withinMs?: number
+  /** If set, the node's volumes move to other nodes, and their pods with them. */
+  readonly movesVolumes?: boolean
 }
 
 export type NodeSettings = Named & {
@@ -59,13 +64,16 @@ export const nodeOperations = (deps: OperationDeps) => {
   const change = async (
     call: Call,
     type: 'node/Drain' | 'node/Activate',
-    { name, withinMs }: Drain,
+    { name, withinMs, movesVolumes = false }: Drain,
   ): Promise<NodeChange> => {
-    const node = requireNode(await readForWrite(deps, call), name)
+    const state = await readForWrite(deps, call)
+    const node = requireNode(state, name)
+    // The moves come first, because a drain stops the pods of volumes that stay.
+    const moves = movesVolumes ? await evacuateVolumes(deps, call, state, node.id) : []
     const time = type === 'node/Drain' && withinMs !== undefined ? { withinMs } : {}
     const index = await submit(deps, call, { type, id: node.id, ...time })
     const changed = (gateway.state().nodes.get(node.id)?.modifiedIndex ?? index) >= index
-    return { index, changed, node }
+    return { index, changed: changed || moves.length > 0, node, moves }
   }
 
   return {

@@ -24,6 +24,7 @@ import { createStore } from './store/store.ts'
 import { tokenOperations } from './tokens.ts'
 import { historyOperations } from './usage/history.ts'
 import { volumeBackupOperations } from './volumes/backups.ts'
+import { promotionOperations } from './volumes/promotion.ts'
 import { volumeOperations } from './volumes/volumes.ts'
 import { workloadOperations } from './workloads.ts'
 
@@ -56,6 +57,7 @@ export const createOperations = (deps: OperationDeps) => {
     stats: statsOperations(deps),
     store: createStore(deps, contents.objects),
     tokens: tokenOperations(deps),
+    volumePromotions: promotionOperations(deps),
     volumeBackups: volumeBackupOperations(deps),
   }
 }

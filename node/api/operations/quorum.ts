@@ -1,6 +1,15 @@
 /** Rules that protect the quorum: which voters are alive, and which nodes may be removed. Pure. */
 import { majorityOf } from '../../../raft/index.ts'
-import { compareText, type Node, type NodeId, regionOf, volumesOfNode } from '../../../scheduler/index.ts'
+import {
+  compareText,
+  findLastCopies,
+  findVolumeGroups,
+  listPromotions,
+  type Node,
+  type NodeId,
+  regionOf,
+  volumesOfNode,
+} from '../../../scheduler/index.ts'
 import { conflict, Failure } from '../../diagnostics/errors.ts'
 import type { ViewInput } from './view-input.ts'
 
@@ -58,6 +67,7 @@ export const checkRemoval = (input: ViewInput, node: Node, { isForced }: { isFor
       facts: { node: node.name },
     })
   const volumes = volumesOfNode(input.state, node.id)
+  if (!isForced) checkCopies(input, node, volumes)
   if (volumes.length > 0 && !isForced)
     throw conflict({
       message: `${node.name} has the only copy of ${volumes.length === 1 ? `volume ${volumes[0]}` : `${volumes.length} volumes`}`,
@@ -76,4 +86,25 @@ export const checkRemoval = (input: ViewInput, node: Node, { isForced }: { isFor
       try: 'start the missing voters first: tutti members',
       facts: { node: node.name, living: living.length, majority },
     })
+}
+
+/** Rejects the removal of a node whose volume could be promoted first, or whose standby copy is the last one. */
+const checkCopies = ({ state }: ViewInput, { id, name }: Node, volumes: readonly string[]): void => {
+  const [last] = findLastCopies(state, id)
+  if (last !== undefined)
+    throw conflict({
+      message: `${name} has a standby copy of volume ${last}`,
+      why: 'no node that is alive has the files',
+      try: `start ${name} or the volume's node again; to lose the copy: tutti node rm ${name} --force`,
+      facts: { node: name, volume: last },
+    })
+  const group = findVolumeGroups(state, volumes).find(one => listPromotions(state, one, 0).length > 0)
+  if (group === undefined) return
+  const volume = group.volumes[0]!.spec.name
+  throw conflict({
+    message: `${name} is still the node of volume ${volume}`,
+    why: 'its standby copy may lack the last writes',
+    try: `start ${name} again, or first: tutti volume promote ${volume}`,
+    facts: { node: name, volume },
+  })
 }

@@ -1,9 +1,11 @@
 /** Accessors for the status of volumes, and for the pods that use them. */
+
 import { isEnded } from '../../model/lifecycle.ts'
 import type { NodeId } from '../../model/node.ts'
 import type { Pod } from '../../model/pod.ts'
 import type { Volume, VolumeStatus } from '../../model/volume.ts'
 import { defineFilter, type ObjectRow } from '../../objects/kind.ts'
+import { Table } from '../../state/changes.ts'
 import type { State } from '../../state/state.ts'
 import type { VolumeRef } from '../../state/volume-commands.ts'
 
@@ -24,6 +26,15 @@ export const volumeRefOf = ({ spec, createdIndex, status }: VolumeObject): Volum
 export const managedVolumes = defineFilter(
   ({ spec, status }) => spec.type === 'volume' && (spec.policy !== undefined || status !== undefined),
 ) as (state: Pick<State, 'objects'>) => readonly VolumeObject[]
+
+/**
+ * Whether all objects that were written after this version of the table are volumes with a status. Their standbys report
+ * every few seconds, which most readers should ignore.
+ */
+export const areOnlyVolumeReports = ({ objects }: Pick<State, 'objects'>, version: number): boolean => {
+  const keys = objects instanceof Table ? objects.writtenSince(version) : null
+  return keys !== null && [...keys].every(key => objects.get(key)?.status !== undefined)
+}
 
 /** Lists the unfinished pods, on any node, that mount one of the volumes. */
 export const findVolumeUsers = (

@@ -171,6 +171,9 @@ const SAMPLES: { readonly [Route in keyof typeof ACCESS]: Sample } = {
   'POST /volumes': { body: { name: 'data', node: 'ash' } },
   'POST /volumes/:name/policy': { path: '/volumes/data/policy', body: { policy: { replicas: 1 } } },
   'POST /volumes/:name/move': { path: '/volumes/data/move', body: { to: 'birch' } },
+  // The volume has no standby copy.
+  'GET /volumes/:name/promote': { path: '/volumes/data/promote', status: 409 },
+  'POST /volumes/:name/promote': { path: '/volumes/data/promote', body: {}, status: 409 },
   // The node has no service for backups.
   'GET /volumes/:name/backups': { path: '/volumes/data/backups', status: 400 },
   'POST /volumes/:name/backups': { path: '/volumes/data/backups', body: {}, status: 400 },

@@ -86,6 +86,8 @@ export const ACCESS = {
   'POST /volumes': operator,
   'POST /volumes/:name/policy': operator,
   'POST /volumes/:name/move': clusterOperator,
+  'GET /volumes/:name/promote': operator,
+  'POST /volumes/:name/promote': operator,
   'GET /volumes/:name/backups': viewer,
   'POST /volumes/:name/backups': operator,
   'DELETE /volumes/:name/backups': operator,

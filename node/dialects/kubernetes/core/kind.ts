@@ -72,12 +72,17 @@ export function* changesOfRows<Name extends TableName>(
 ): Generator<ObjectChange> {
   for (const change of changes) {
     if (change.table !== table) continue
+    // No Kubernetes object shows the status of a volume, which its standbys change every few seconds.
+    if (change.table === 'object' && isStatusReport(change.before, change.after)) continue
     const [before = null, after = null] = [change.before, change.after].map(
       row => row && objectOf(row as RowOf<Name>),
     )
     yield { before, after }
   }
 }
+
+const isStatusReport = (before: RowOf<'object'> | null, after: RowOf<'object'> | null): boolean =>
+  before?.spec === after?.spec && before?.status !== after?.status
 
 type TableName = EntryChanges['changes'][number]['table']
 type RowOf<Name extends TableName> = NonNullable<

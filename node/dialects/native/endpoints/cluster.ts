@@ -33,6 +33,8 @@ export type NodeEndpoints = {
     body: {
       /** The time until the machine terminates, as a termination notice gives it. */
       withinMs?: number
+      /** Also moves the node's volumes to other nodes. Their pods stop only for the last changes. */
+      moveVolumes?: boolean
     }
     json: WriteResult
   }

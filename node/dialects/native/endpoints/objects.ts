@@ -5,7 +5,12 @@ import type { ImageView } from '../schema/images.ts'
 import type { NameView } from '../schema/names.ts'
 import type { ServiceRequest, ServiceTargetView, ServiceView } from '../schema/services.ts'
 import type { SiteShareRequest, SiteView } from '../schema/sites.ts'
-import type { SetAsideDataView, VolumeMoveView, VolumePolicyRequest } from '../schema/volumes.ts'
+import type {
+  SetAsideDataView,
+  VolumeMoveView,
+  VolumePolicyRequest,
+  VolumePromotionView,
+} from '../schema/volumes.ts'
 
 /** Service discovery, load balancing and the reverse proxy. */
 export type ServiceEndpoints = {
@@ -110,6 +115,28 @@ export type StorageEndpoints = {
   'GET /set-aside': { id: 'listSetAsideData'; json: List<SetAsideDataView> }
   /** Delete set-aside files of a volume from a node. */
   'DELETE /volumes/:name/set-aside/:node/:label': { id: 'removeSetAsideData'; json: WriteResult }
+  /** Preview the promotion of a standby copy, with the writes that it may lose. */
+  'GET /volumes/:name/promote': {
+    id: 'previewVolumePromotion'
+    query: {
+      /** The name of the standby. Defaults to the one with the newest copy on which the pods can run. */
+      to?: string
+    }
+    json: List<VolumePromotionView>
+  }
+  /** Promote a standby copy, so that the volume's pods start on that node. */
+  'POST /volumes/:name/promote': {
+    id: 'promoteVolume'
+    body: {
+      /** The name of the standby. Defaults to the one with the newest copy on which the pods can run. */
+      to?: string
+      /** If set, the request is rejected unless the standby still has this copy. */
+      copyId?: string
+      /** Promotes although the volume's node is alive, or its old pod has no lease. It never skips the wait for a lease. */
+      force?: boolean
+    }
+    json: WriteResult
+  }
   /** Remove a volume with its files. */
   'DELETE /volumes/:name': {
     id: 'removeVolume'

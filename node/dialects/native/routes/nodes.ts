@@ -10,13 +10,17 @@ export const nodeRoutes = ({ operations, peers, node }: DialectDeps): readonly R
   const { cluster, nodes } = operations
 
   const drain: WriteHandler = async (request, { name = '' }) => {
-    const fields = await readFields(request, ['withinMs'])
+    const fields = await readFields(request, ['withinMs', 'moveVolumes'])
     const time = fields.has('withinMs') ? { withinMs: fields.number('withinMs') } : {}
-    const result = await nodes.drain.run(callOf(request), { name, ...time })
+    const result = await nodes.drain.run(callOf(request), {
+      name,
+      ...time,
+      movesVolumes: fields.flag('moveVolumes'),
+    })
     const message = result.changed
       ? `${result.node.name} is drained: its pods move away, it gets no new ones`
       : `${result.node.name} is drained already`
-    return written({ ...result, message })
+    return written({ ...result, message: [message, ...result.moves].join('\n') })
   }
 
   const activate: WriteHandler = async (request, { name = '' }) => {

@@ -22,7 +22,7 @@ const readPolicy = (fields: DocumentReader): JsonMap => {
 }
 
 export const volumeRoutes = (deps: DialectDeps): readonly Route[] => {
-  const { volumes } = deps.operations
+  const { volumes, volumePromotions: promotions } = deps.operations
   return [
     route('GET', '/volumes', volumes.list.access, async request => {
       const rows = await volumes.list.run(callOf(request), undefined)
@@ -91,6 +91,29 @@ export const volumeRoutes = (deps: DialectDeps): readonly Route[] => {
     route('GET', '/volumes/:name/move', volumes.readMove.access, async (request, { name = '' }) =>
       json({ name, ...(await volumes.readMove.run(callOf(request), { name })) }),
     ),
+    route('GET', '/volumes/:name/promote', promotions.preview.access, async (request, { name = '' }) => {
+      const preview = await promotions.preview.run(callOf(request), { name, to: request.query.to ?? null })
+      const { group, from, node, copy, lossMs, fencingMs, obstacle, risk } = preview
+      const view = {
+        volumes: group.volumes.map(({ spec }) => spec.name),
+        from,
+        to: node.name,
+        copyId: copy.id,
+        asOf: new Date(copy.asOfMs).toISOString(),
+        lossMs,
+        fencingMs,
+        obstacle,
+        risk,
+      }
+      return json(listOf(viewInputOf(deps), [view]))
+    }),
+    route('POST', '/volumes/:name/promote', promotions.promote.access, async (request, { name = '' }) => {
+      const fields = await readFields(request, ['to', 'copyId', 'force'])
+      const choice = { name, to: fields.textOrNull('to'), copyId: fields.textOrNull('copyId') }
+      return written(
+        await promotions.promote.run(callOf(request), { ...choice, isForced: fields.flag('force') }),
+      )
+    }),
     route('GET', '/set-aside', volumes.listSetAside.access, async request => {
       const rows = await volumes.listSetAside.run(callOf(request), undefined)
       const views = rows.map(({ atMs, ...row }) => ({ ...row, at: new Date(atMs).toISOString() }))

@@ -70,3 +70,24 @@ export type SetAsideDataView = {
   /** The directory on the node. Null if the node does not respond. */
   readonly path: string | null
 }
+
+/** What promoting a standby copy would do. */
+export type VolumePromotionView = {
+  /** The volumes that are promoted together, because a pod mounts them together. */
+  readonly volumes: readonly string[]
+  /** The volumes' current node. */
+  readonly from: string
+  /** The standby. */
+  readonly to: string
+  readonly copyId: string
+  /** The copy has all writes before this time, in RFC 3339 format. */
+  readonly asOf: string
+  /** The longest period of writes that the copy may lack. */
+  readonly lossMs: number
+  /** The approximate time until the old pods are fenced. A promotion is rejected until this is 0. */
+  readonly fencingMs: number
+  /** Why the pods could not run on the standby now, such as `is drained`. Null if they could. */
+  readonly obstacle: string | null
+  /** Why the promotion requires `force`. Null if it does not. */
+  readonly risk: string | null
+}
