@@ -7,6 +7,7 @@ import { createProber, type ProbeTarget } from '../../node/agent/prober/prober.t
 import { issue } from '../../node/ca/cluster-ca.ts'
 import { Failure } from '../../node/diagnostics/errors.ts'
 import { generateCluster } from '../../node/membership/generate-cluster.ts'
+import type { VolumeStore } from '../../node/runtime/pod-sandbox.ts'
 import type { HealthCheck } from '../../scheduler/index.ts'
 
 const test = suite<{ servers: Server[] }>('health checks over sockets')
@@ -214,6 +215,20 @@ test('an HTTP hook succeeds on any response, and a command hook on exit code 0',
   assert.is((await prober.runHook({ port: 'http', path: '/' }, target(port, 'nowhere'), options)).ok, false)
   assert.is((await prober.runHook({ command: ['true'] }, target(port), options)).ok, true)
   assert.is((await prober.runHook({ command: ['false'] }, target(port), options)).ok, false)
+})
+
+test('a failed probe is skipped only if a capture had paused its pod for most of the time', async () => {
+  const probeWithPause = async (pauseMs: number) => {
+    let totalMs = 5_000
+    const exec = async () => {
+      totalMs += pauseMs
+      return { exitCode: 1, output: '' }
+    }
+    const volumes = { directories: { users: { pausedMs: () => totalMs } } } as unknown as VolumeStore
+    return createProber({ exec, volumes }).probe({ type: 'exec', command: ['check'], ...timing }, target(1))
+  }
+  assert.is((await probeWithPause(3_600_000)).isSkipped, true)
+  assert.is((await probeWithPause(0)).isSkipped, undefined)
 })
 
 test.run()

@@ -16,6 +16,8 @@ const SETTLED_SECONDS = 5
 const WRITTEN_BACK_SECONDS = 600
 /** tmpfs never writes back, so writes through mmap may never update the ctime. */
 const TMPFS_MAGIC = 0x01021994
+/** Smaller files may be stored inline, without any block. */
+const HOLE_BYTES_MIN = 4_096
 /** Beyond this, the least recently updated copy loses its stamps, and is compared by content. */
 const COPIES_MAX = 256
 
@@ -66,6 +68,8 @@ export type Changes = {
   readonly totalBytes: number
   readonly allocatedBytes: number
   readonly largestBytes: number
+  /** Whether any file is sparse. If none is, zeros stay allocated, as a database expects of its preallocated log. */
+  readonly hasHoles: boolean
 }
 
 export const findChanges = async (
@@ -75,7 +79,7 @@ export const findChanges = async (
 ): Promise<Changes> => {
   const stamps: bigint[] = []
   const unchanged: bigint[] = []
-  const sums = { digest: 0n, totalBytes: 0, allocatedBytes: 0, largestBytes: 0 }
+  const sums = { digest: 0n, totalBytes: 0, allocatedBytes: 0, largestBytes: 0, hasHoles: false }
   for await (const files of listing)
     for (const file of files) {
       const stamp = hashStamp(file)
@@ -83,6 +87,7 @@ export const findChanges = async (
       if (isKnown) unchanged.push(hashText(file.path))
       else onChanged?.(file)
       if (isKnown || file.ctimeSeconds < horizon) stamps.push(stamp)
+      sums.hasHoles ||= file.bytes - file.allocatedBytes >= HOLE_BYTES_MIN
       sums.digest ^= stamp
       sums.totalBytes += file.bytes
       sums.allocatedBytes += file.allocatedBytes / file.links

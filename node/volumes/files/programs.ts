@@ -1,14 +1,9 @@
 /** Runs the host programs that read and write the files of volumes, at a chosen priority and never beyond the daemon's life. */
 import { spawn } from 'node:child_process'
-import { getPriority } from 'node:os'
 import type { Duplex, Readable, Writable } from 'node:stream'
 import { Failure } from '../../diagnostics/errors.ts'
+import { inBackground, lowerSession } from './priority.ts'
 
-/**
- * About a tenth of a contended CPU. At nice 19, a busy database would starve its own copies until they are too old for
- * a failover.
- */
-export const BACKGROUND_NICE = 10
 const STDERR_CHARACTERS_MAX = 4_096
 const SYSTEM_PATH = '/usr/sbin:/usr/bin:/sbin:/bin'
 
@@ -32,15 +27,14 @@ export type Program = {
 /** Aborting the signal kills the program and its children. */
 export const startProgram = (command: readonly string[], { isUrgent, signal }: Work): Program => {
   signal.throwIfAborted()
-  const increment = String(Math.max(0, BACKGROUND_NICE - getPriority()))
-  const priority = isUrgent ? [] : ['nice', '-n', increment, 'ionice', '-t', '-c', '2', '-n', '7']
   // An orphan would keep writing to a directory that the next daemon believes to be its own.
-  const child = spawn('setpriv', ['--pdeathsig', 'KILL', ...priority, ...command], {
+  const child = spawn('setpriv', ['--pdeathsig', 'KILL', ...(isUrgent ? command : inBackground(command))], {
     cwd: '/',
     env: { PATH: `${process.env.PATH ?? SYSTEM_PATH}:${SYSTEM_PATH}`, LC_ALL: 'C' },
     stdio: ['pipe', 'pipe', 'pipe', 'pipe'],
     detached: true,
   })
+  if (!isUrgent && child.pid !== undefined) void lowerSession(child.pid)
   const { stdin, stdout } = child
   const socket = child.stdio[3] as Duplex
   // A broken pipe shows in the exit code.

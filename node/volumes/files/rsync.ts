@@ -9,7 +9,7 @@ import { startProgram } from './programs.ts'
 
 /** rsync's exit codes for success, and for files that were deleted while it ran. */
 export const COMPLETE_CODES = [0, 24]
-export const PRESERVE = ['--archive', '--hard-links', '--acls', '--xattrs', '--sparse', '--numeric-ids']
+export const PRESERVE = ['--archive', '--hard-links', '--acls', '--xattrs', '--numeric-ids']
 const CHECK_TIMEOUT_MS = 60_000
 
 /**

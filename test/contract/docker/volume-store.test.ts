@@ -11,6 +11,7 @@ import { createRetainedLogs } from '../../../node/runtime/logs/retained-logs.ts'
 import type { ContainerRun, Runtime } from '../../../node/runtime/runtime.ts'
 import { type DockerEngine, startDockerEngine, TEST_IMAGE } from '../../harness/docker-engine.ts'
 import { COMMANDS, failureFrom, makeRun, prepared } from '../runtime-suite.ts'
+import { checkCaptureAndActivation } from '../volume-files/runtime-story.ts'
 import { addVolumeTests, tarOf } from '../volume-suite.ts'
 
 const story = suite<{ engine: DockerEngine; runtime: Runtime; directory: string }>('engine volumes')
@@ -57,5 +58,14 @@ story('a volume of a stopped, retained container cannot be overwritten or remove
   await store.remove('data')
   assert.equal(await store.list(), [])
 })
+story(
+  'a capture pauses the container unnoticed, and the next container sees activated files',
+  ({ runtime }) =>
+    checkCaptureAndActivation(
+      runtime,
+      makeRun({ cluster: 'volumes', node: 'ash' }, TEST_IMAGE, COMMANDS.sleep),
+      '/data',
+    ),
+)
 addVolumeTests(story, ({ runtime }) => runtime.volumes)
 story.run()

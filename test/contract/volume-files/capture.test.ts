@@ -4,12 +4,15 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { type Clock, systemClock } from '../../../node/async/clock.ts'
+import { silentLog } from '../../../node/diagnostics/log.ts'
+import { createProcessRuntime } from '../../../node/runtime/process/process.ts'
 import { withLiveFile } from '../../../node/volumes/files/capture/large-files.ts'
 import { preparePause } from '../../../node/volumes/files/capture/pause.ts'
 import { ATTR, MKFS_XFS, PYTHON_3, RSYNC } from '../../harness/prerequisites/catalog.ts'
 import { need, needRoot } from '../../harness/prerequisites/prerequisite.ts'
-import { failureFrom } from '../runtime-suite.ts'
+import { COMMANDS, failureFrom, makeRun } from '../runtime-suite.ts'
 import { until } from '../transport/world.ts'
+import { checkCaptureAndActivation } from './runtime-story.ts'
 import {
   cleanUp,
   describeFiles,
@@ -222,6 +225,21 @@ test('activation swaps directories, can be repeated after a crash, and never ove
   await activate('aside-2')
   assert.equal(await contents(), ['3\n', 'aside-1 1\n', 'aside-2 2\n'])
   assert.is((await failureFrom(files.side('data', '../data'))).code, 'E_INVALID')
+})
+
+test('a capture pauses a host command unnoticed, and the next command sees activated files', async () => {
+  const owner = { cluster: 'files', node: 'ash' }
+  const environment = { PATH: process.env.PATH }
+  const runtime = createProcessRuntime({
+    owner,
+    directory: makeDirectory(),
+    environment,
+    clock: systemClock(),
+    log: silentLog,
+  })
+  await checkCaptureAndActivation(runtime, makeRun(owner, null, COMMANDS.sleep), 'data').finally(
+    runtime.close,
+  )
 })
 
 test.run()

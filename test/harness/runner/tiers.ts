@@ -66,6 +66,7 @@ export const TIER_PATHS: Readonly<Record<Tier, readonly string[]>> = {
     'test/contract/runtime.test.ts',
     'test/contract/storage/failing-fsync.test.ts',
     'test/contract/storage/quota.test.ts',
+    'test/contract/volume-files/',
     'test/unit/harness/install-released.test.ts',
     'test/unit/scheduler/apply/released-twin.test.ts',
     // Real daemons.

@@ -50,11 +50,24 @@ export const createEngineDirectories = (
     const details = await inspectContainer(engine, info.Id).catch(onStatus([404], null))
     if (details === null || details.State.Pid === 0) return null
     const { State, Mounts } = details
+    let cgroup: string | null = null
+    const listPids = async (): Promise<readonly number[]> => {
+      cgroup ??= await findCgroupFolder(State.Pid, info.Id)
+      const pids = cgroup === null ? [] : await readCgroup(cgroup)
+      if (pids.length > 0) return pids
+      const now = await inspectContainer(engine, info.Id).catch(onStatus([404], null))
+      if (now?.State.Running !== true) return []
+      throw invalid({
+        message: `the container ${info.Id.slice(0, 12)} cannot be paused`,
+        why: 'the daemon sees none of its processes: it is exiting, or it has no cgroup of its own',
+        try: 'try again, and check that the container engine uses cgroups',
+      })
+    }
     return {
       id: `${info.Id}/${State.StartedAt}`,
       pod: info.Labels[LABEL.pod] ?? null,
       canWrite: !State.Paused && Mounts.some(({ Name = '', RW }) => RW && engineNames.includes(Name)),
-      listPids: () => listPids(State.Pid, info.Id),
+      listPids,
     }
   }
 
@@ -101,22 +114,26 @@ const unreachable = (why: string): Failure =>
     try: 'run the daemon as root on the host of a rootful engine',
   })
 
-/** Lists the processes in the container's cgroup and its descendants. `pid` is the container's first process. */
-const listPids = async (pid: number, id: string): Promise<readonly number[]> => {
-  const cgroup = await findCgroup(pid, id)
-  const controller = cgroup?.has('memory') ? 'memory' : cgroup?.has('cpuacct') ? 'cpuacct' : ''
+/**
+ * Returns the directory of the container's cgroup, or null if none of its processes is visible. The engine's `pid` is
+ * only a hint, because the engine may run in a PID namespace of its own.
+ */
+const findCgroupFolder = async (pid: number, id: string): Promise<string | null> => {
+  let cgroup = await findCgroup(pid, id)
+  if (cgroup === null)
+    for (const other of (await readdir('/proc')).map(Number).filter(Number.isInteger).reverse()) {
+      const found = await findCgroup(other, id)
+      // Podman's monitor has a cgroup that is named after the container too.
+      if (found === null || [...found.values()].some(path => path.includes('conmon'))) continue
+      cgroup = found
+      break
+    }
+  const controller = ['memory', 'cpuacct', ''].find(name => cgroup?.has(name)) ?? ''
   const path = cgroup?.get(controller)
-  const pids = path === undefined ? [] : await readCgroup(join('/sys/fs/cgroup', controller, path))
-  // The command line of a process that has exited is empty.
-  if (pids.includes(pid) || (await readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')) === '')
-    return pids
-  throw invalid({
-    message: `the container ${id.slice(0, 12)} cannot be paused`,
-    why: 'it has no cgroup of its own that this daemon can read',
-    try: 'enable cgroups in the container engine',
-  })
+  return path === undefined ? null : join('/sys/fs/cgroup', controller, path)
 }
 
+/** Lists the processes in a cgroup and its descendants. */
 const readCgroup = async (folder: string): Promise<number[]> => {
   const text = await readFile(join(folder, 'cgroup.procs'), 'utf8').catch(() => '')
   const entries = await readdir(folder, { withFileTypes: true }).catch(() => [])

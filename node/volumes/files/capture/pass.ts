@@ -80,7 +80,13 @@ export const runPass = async (mirror: Mirror, known: HashSet, options: PassOptio
   const isLittle =
     Math.max(small.count, removedCount) <= DEFERRED_FILES_MAX && small.bytes <= DEFERRED_BYTES_MAX
   if (isFinal || !isLittle) {
-    const args = [...PRESERVE, '--whole-file', '--delete', ...(isFinal ? [] : ['--ignore-existing'])]
+    const args = [
+      ...PRESERVE,
+      ...(changes.hasHoles ? ['--sparse'] : []),
+      '--whole-file',
+      '--delete',
+      ...(isFinal ? [] : ['--ignore-existing']),
+    ]
     await runProgram(buildRsync(args, { from: live, to: image }), options, {
       what: 'copy the files of a volume',
       codes: isFinal ? COMPLETE_CODES : [...COMPLETE_CODES, PARTIAL_CODE],

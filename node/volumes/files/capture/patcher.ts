@@ -3,7 +3,8 @@ import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import type { Clock } from '../../../async/clock.ts'
 import { Failure } from '../../../diagnostics/errors.ts'
-import { BACKGROUND_NICE, type Work } from '../programs.ts'
+import { BACKGROUND_NICE } from '../priority.ts'
+import type { Work } from '../programs.ts'
 import type { PatchOrder, PatchReply } from './patch-worker.ts'
 
 /** A paused pod leaves its CPUs idle. Beyond this count, memory bandwidth is the limit. */

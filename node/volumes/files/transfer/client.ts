@@ -107,7 +107,7 @@ export const createClient = ({
         const known = await memory.take(side, from.id)
         const found = await findChanges(parseListing(receiveListing(stream.inbox, count)), known, { horizon })
         await assertSpace(side, found.allocatedBytes - (await markChanged(side, found, work)))
-        await runReceiver(side, stream, { ...work, largestBytes: found.largestBytes, count })
+        await runReceiver(side, stream, { ...work, changes: found, count })
         stream.channel.close()
         return found
       },
@@ -165,12 +165,17 @@ const markChanged = async (side: string, { unchanged }: Changes, work: Work): Pr
 const runReceiver = async (
   side: string,
   { channel, inbox }: Stream,
-  { largestBytes, count, ...work }: Work & { readonly largestBytes: number; count(bytes: Uint8Array): void },
+  {
+    changes: { largestBytes, hasHoles },
+    count,
+    ...work
+  }: Work & { readonly changes: Changes; count(bytes: Uint8Array): void },
 ): Promise<void> => {
   const fittingBytes = 2 ** Math.ceil(Math.log2(largestBytes / BLOCKS_MAX))
   const blockBytes = Math.min(BLOCK_BYTES_MAX, Math.max(BLOCK_BYTES_MIN, fittingBytes))
   const args = [
     ...TRANSFER,
+    ...(hasHoles ? ['--sparse'] : []),
     '--delete-before',
     `--block-size=${blockBytes}`,
     '--blocking-io',

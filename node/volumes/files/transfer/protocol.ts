@@ -7,6 +7,7 @@
  * on `stdin` and `stdout`.
  */
 import type { Readable, Writable } from 'node:stream'
+import { setTimeout } from 'node:timers/promises'
 import { Failure } from '../../../diagnostics/errors.ts'
 import { decode, encode } from '../../../encoding/codec.ts'
 import type { SessionChannel } from '../../../peers/session-channel.ts'
@@ -28,6 +29,9 @@ import { FRAME_BYTES_MAX, type StreamName } from '../../../runtime/session.ts'
 import { PRESERVE } from '../rsync.ts'
 
 const GROUP_SIZE_MAX = 256
+/** A frame costs about the same at any size, so output accumulates for a moment after a small chunk. */
+const SMALL_CHUNK_BYTES = 16 * 1024
+const COALESCE_MS = 2
 const purpose = table(either(either(text, number), flag))
 
 export const REQUEST = messages({
@@ -78,8 +82,10 @@ export const sendOutput = async (
   // A listener keeps Node.js from discarding unread output when the program exits.
   output.on('readable', () => undefined)
   try {
-    for await (const chunk of output.iterator({ destroyOnReturn: false }))
+    for await (const chunk of output.iterator({ destroyOnReturn: false })) {
       await sendBytes(channel, stream, chunk)
+      if (chunk.length < SMALL_CHUNK_BYTES) await setTimeout(COALESCE_MS)
+    }
   } catch {
     output.destroy()
   }
