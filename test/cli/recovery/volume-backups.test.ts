@@ -4,12 +4,12 @@ import * as fs from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { DemoNode } from '../../cli/demo/demo-node.ts'
-import type { CreatedBackupView, VolumeJobLine } from '../../node/dialects/native/schema/volume-backups.ts'
-import { LocalCluster } from '../harness/local-cluster.ts'
-import { ATTR, RESTIC, RSYNC } from '../harness/prerequisites/catalog.ts'
-import { need, needRoot } from '../harness/prerequisites/prerequisite.ts'
-import { attempt, type Finished, must, run, until } from '../harness/run-command.ts'
+import type { DemoNode } from '../../../cli/demo/demo-node.ts'
+import type { CreatedBackupView, VolumeJobLine } from '../../../node/dialects/native/schema/volume-backups.ts'
+import { LocalCluster } from '../../harness/local-cluster.ts'
+import { ATTR, RESTIC, RSYNC } from '../../harness/prerequisites/catalog.ts'
+import { need, needRoot } from '../../harness/prerequisites/prerequisite.ts'
+import { attempt, type Finished, must, run, until } from '../../harness/run-command.ts'
 
 needRoot()
 for (const program of [RESTIC, RSYNC, ATTR]) need(program)
@@ -235,7 +235,7 @@ story('a restore that is interrupted by its client or by a crash changes nothing
 })
 
 story("plain restic reads the backup with the manual's commands, after all those failures", async () => {
-  const page = read(new URL('../../cli/docs/guides/backups.md', import.meta.url).pathname)
+  const page = read(new URL('../../../cli/docs/guides/backups.md', import.meta.url).pathname)
   const [, commands = ''] = /```sh\n(export RESTIC_REPOSITORY[^`]+)```/.exec(page) ?? []
   const script = `cd "$0"; export RESTIC_CACHE_DIR=cache\n${commands.replace('/mnt/backups', 'disk')}`
   const { code, stderr } = await run('sh', ['-ec', script, cluster.directory], { timeoutMs: WITHIN_MS })
