@@ -275,6 +275,7 @@ export const RULES: readonly Rule[] = [
       'node/dialects/native/schema/frames.ts',
       'node/dialects/native/schema/stats.ts',
       'node/dialects/native/schema/updates.ts',
+      'node/dialects/native/schema/volume-backups.ts',
       'node/dialects/native/schema/volumes.ts',
       'node/dialects/native/workload-file.ts',
       'node/api/manifests/docker-flags.ts',
