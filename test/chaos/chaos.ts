@@ -18,6 +18,7 @@ import { pair } from './scenarios/verdicts/pair.ts'
 import { regionLoss } from './scenarios/verdicts/region-loss.ts'
 import { zoneLoss } from './scenarios/verdicts/zone-loss.ts'
 import { zones } from './scenarios/zones.ts'
+import { volumes } from './volumes/volumes.ts'
 
 /** The scenarios, in execution order. Each creates and tears down its own cluster. */
 const SCENARIOS: Readonly<Record<string, (effort: ChaosOptions) => Promise<void>>> = {
@@ -25,6 +26,7 @@ const SCENARIOS: Readonly<Record<string, (effort: ChaosOptions) => Promise<void>
   'never-twice': neverTwice,
   network,
   docker,
+  volumes,
   quorum,
   zones,
   pair,

@@ -7,6 +7,7 @@ import type {
   PodView,
   RaftView,
   StatusView,
+  VolumeView,
 } from '../../node/dialects/native/schema/api.ts'
 import { socketPath } from '../../node/files/paths.ts'
 import { until } from '../harness/run-command.ts'
@@ -67,6 +68,10 @@ export class LabCluster {
 
   async pods(host: Host): Promise<readonly PodView[]> {
     return (await this.#read(host, client => client.pods())) ?? []
+  }
+
+  async volumes(host: Host): Promise<readonly VolumeView[]> {
+    return (await this.#read(host, client => client.volumes())) ?? []
   }
 
   /** Returns null if the node does not respond. */

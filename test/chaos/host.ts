@@ -7,14 +7,14 @@ import {
   mkdirSync,
   openSync,
   readFileSync,
-  readlinkSync,
   writeFileSync,
 } from 'node:fs'
 import { join } from 'node:path'
-import { listLiveProcesses, readLiveProcess, readOrEmpty } from '../../cli/demo/processes.ts'
+import { readLiveProcess } from '../../cli/demo/processes.ts'
 import { type Cable, plug, setAddress } from '../harness/bridge.ts'
 import { LAUNCHER, NODE_LAUNCHER } from '../harness/program/launcher.ts'
 import { attempt, type Finished, must, run, until } from '../harness/run-command.ts'
+import { listOthersInNamespace, readComm } from './host-processes.ts'
 
 const COMMAND_TIMEOUT_MS = 60_000
 /** The size of a sparse file. */
@@ -159,6 +159,13 @@ export class Host implements Cable {
   /** Runs a command on the host and returns its output. */
   inside([command = '', ...args]: readonly string[]): string {
     return must('nsenter', [...this.#enter(), command, ...args])
+  }
+
+  /** Like `inside`, for a command that takes long. */
+  async execute(command: readonly string[], timeoutMs: number): Promise<string> {
+    const { code, stdout, stderr } = await run('nsenter', [...this.#enter(), ...command], { timeoutMs })
+    if (code !== 0) throw new Error(`${command.join(' ')} on ${this.name}: ${stderr} (${code})`)
+    return stdout
   }
 
   docker(...args: string[]): string {
@@ -377,23 +384,5 @@ export DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1
 dockerd --data-root ${this.directory}/docker --exec-root /run/exec -H unix://${this.dockerSocket} --pidfile /run/dockerd.pid \\
   --bip 10.42.${this.number}.1/24 --cgroup-parent /${LAB_GROUP}/${this.name} --storage-driver overlay2 --log-level warn \\
   >>${this.directory}/dockerd.log 2>&1 &`
-  }
-}
-
-/** Lists the other processes in the PID namespace of `init`. It exits itself only when all of them have been reaped. */
-const listOthersInNamespace = (init: number): readonly number[] => {
-  const namespaceOf = (pid: number): string => readOrEmpty(() => readlinkSync(`/proc/${pid}/ns/pid`))
-  const namespace = namespaceOf(init)
-  if (namespace === '') return []
-  return listLiveProcesses()
-    .map(({ pid }) => pid)
-    .filter(pid => pid !== init && namespaceOf(pid) === namespace)
-}
-
-const readComm = (pid: number): string => {
-  try {
-    return readFileSync(`/proc/${pid}/comm`, 'utf8').trim()
-  } catch {
-    return ''
   }
 }

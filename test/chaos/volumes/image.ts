@@ -18,21 +18,14 @@ const MODULES = ['amcheck', 'dict_snowball', 'plpgsql']
 const SETTINGS = [
   `ENV PATH=${POSTGRESQL_BIN}:/usr/bin:/bin PGDATA=/data/15 PGHOST=/tmp`,
   'USER postgres',
-  // Fast shutdown. After SIGTERM the server would wait for its clients.
-  'STOPSIGNAL SIGINT',
 ]
 
 const listLibraries = (from: string, files: readonly string[]): readonly string[] =>
   must('chroot', [from, 'ldd', ...files]).match(/\/\S+(?= \(0x)/g) ?? []
 
-const copy = (from: string, paths: readonly string[], root: string): void => {
-  for (const path of new Set(paths))
-    cpSync(join(from, path), join(root, path), { recursive: true, dereference: true })
-}
-
 const addPostgresql = (root: string, scratch: string): void => {
   mkdirSync(scratch)
-  const excluded = ['./dev', './var', 'bitcode', 'libLLVM*', 'libz3*', 'perl', 'i18n']
+  const excluded = ['./dev', './var', 'bitcode', 'libLLVM*', 'libz3*', 'perl*', 'i18n']
   must('tar', ['xf', need(POSTGRESQL_ROOT), '-C', scratch, ...excluded.map(name => `--exclude=${name}`)])
   const programs = PROGRAMS.map(name => join(POSTGRESQL_BIN, name))
   const modules = MODULES.map(name => `/usr/lib/postgresql/15/lib/${name}.so`)
@@ -48,7 +41,8 @@ const addPostgresql = (root: string, scratch: string): void => {
 export const loadDatabaseImage = (lab: Lab): string => {
   const root = join(lab.directory, 'databases')
   addPostgresql(root, `${root}.debian`)
-  copy('/', [need(SQLITE), ...listLibraries('/', [need(SQLITE)]), '/bin/busybox'], root)
+  const sqlite = [need(SQLITE), ...listLibraries('/', [need(SQLITE)])]
+  must('cp', ['--dereference', '--parents', ...sqlite, '/bin/busybox', root])
   for (const applet of must('/bin/busybox', ['--list']).split('\n'))
     if (applet !== '' && applet !== 'busybox') symlinkSync('busybox', join(root, 'bin', applet))
   cpSync(fileURLToPath(new URL('scripts', import.meta.url)), join(root, 'usr/bin'), { recursive: true })

@@ -32,6 +32,7 @@ const NEEDS: PathTable<Need> = {
   'test/chaos/smoke.test.ts': 'quiet machine',
   'test/chaos/verdicts/': 'quiet machine',
   'test/chaos/verdicts/region-loss.test.ts': 'whole machine',
+  'test/chaos/volumes.test.ts': 'quiet machine',
   'test/cli/install/': 'machine network',
   'test/cli/launcher.test.ts': 'whole machine',
   // A framework starts tasks only if it responds to an offer within two seconds.
@@ -89,6 +90,7 @@ const LONGEST: readonly string[] = [
   'test/chaos/docker.test.ts',
   'test/compat/kubernetes/commands-1.20.test.ts',
   'test/chaos/smoke.test.ts',
+  'test/chaos/volumes.test.ts',
   'test/contract/membership/removed.test.ts',
   'test/contract/membership/intruders.test.ts',
   'test/contract/restart.test.ts',
