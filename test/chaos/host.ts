@@ -1,14 +1,6 @@
 /** One host of the lab: its power, network link, container engine and Tutti daemon. */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
-import {
-  chmodSync,
-  closeSync,
-  existsSync,
-  mkdirSync,
-  openSync,
-  readFileSync,
-  writeFileSync,
-} from 'node:fs'
+import { chmodSync, closeSync, existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { readLiveProcess } from '../../cli/demo/processes.ts'
 import { type Cable, plug, setAddress } from '../harness/bridge.ts'

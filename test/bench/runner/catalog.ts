@@ -80,6 +80,13 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     quick: { trials: 5 },
     quickOmits: '15 of 20 runs, and 270 of 300 listed containers',
   },
+  volumes: {
+    load: async () => (await import('../volumes/volumes.ts')).benchVolumes,
+    quick: { trials: 1 },
+    quickOmits:
+      'XFS, unless `--match xfs` selects it; 90 % of the database; 2 of 4 rounds of pgbench, which last 15 s',
+    isOptIn: true,
+  },
   dashboard: {
     load: async () => (await import('../dashboard/dashboard.ts')).benchDashboard,
     quick: { trials: 10 },

@@ -21,7 +21,10 @@ export const assertIntact = async (databases: Databases): Promise<void> => {
 }
 
 /** Returns how many writes of each writer the database has. Asserts that they are the writer's first ones, without gaps. */
-const countWrites = async (databases: Databases, database: Database): Promise<ReadonlyMap<string, number>> => {
+const countWrites = async (
+  databases: Databases,
+  database: Database,
+): Promise<ReadonlyMap<string, number>> => {
   const rows = await databases.query(database, 'SELECT writer, count(*), max(number) FROM writes GROUP BY 1')
   return new Map(
     rows.map(row => {

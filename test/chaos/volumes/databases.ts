@@ -23,7 +23,11 @@ export type Setup = {
 }
 
 /** Fields of a mount in a workload file. */
-export type Policy = { readonly replicas?: number; readonly copyEvery?: string; readonly maxDataLoss?: string }
+export type Policy = {
+  readonly replicas?: number
+  readonly copyEvery?: string
+  readonly maxDataLoss?: string
+}
 
 export class Databases {
   readonly cluster: LabCluster
@@ -153,7 +157,9 @@ export class Databases {
 
   /** Returns the host path of a volume's live files. */
   livePath(host: Host, volume: Database): string {
-    const names = splitLines(host.docker('volume', 'ls', '--quiet', `--filter=label=${LABEL.volume}=${volume}`))
+    const names = splitLines(
+      host.docker('volume', 'ls', '--quiet', `--filter=label=${LABEL.volume}=${volume}`),
+    )
     if (names.length !== 1) throw new Error(`${host.name} has the volumes [${names}] for ${volume}`)
     return host.docker('volume', 'inspect', '--format', '{{.Mountpoint}}', names[0]!).trim()
   }

@@ -15,10 +15,7 @@ export const POSTGRESQL_BIN = '/usr/lib/postgresql/15/bin'
 const UID = 999
 const PROGRAMS = ['initdb', 'postgres', 'psql', 'pg_isready', 'pg_amcheck', 'pgbench']
 const MODULES = ['amcheck', 'dict_snowball', 'plpgsql']
-const SETTINGS = [
-  `ENV PATH=${POSTGRESQL_BIN}:/usr/bin:/bin PGDATA=/data/15 PGHOST=/tmp`,
-  'USER postgres',
-]
+const SETTINGS = [`ENV PATH=${POSTGRESQL_BIN}:/usr/bin:/bin PGDATA=/data/15 PGHOST=/tmp`, 'USER postgres']
 
 const listLibraries = (from: string, files: readonly string[]): readonly string[] =>
   must('chroot', [from, 'ldd', ...files]).match(/\/\S+(?= \(0x)/g) ?? []

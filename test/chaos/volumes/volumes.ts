@@ -132,7 +132,9 @@ export const volumes = async (): Promise<void> => {
     for (const name of Object.keys(FAULTS) as FaultName[])
       await timed(name, async () => {
         const { downMs, losses } = await failOver(scenario, name)
-        const lost = losses.map(({ writes, ms }, at) => `${NAMES[at]} ${writes} writes (${formatSeconds(ms)})`)
+        const lost = losses.map(
+          ({ writes, ms }, at) => `${NAMES[at]} ${writes} writes (${formatSeconds(ms)})`,
+        )
         console.log(`  failover after ${formatSeconds(downMs)}; lost: ${lost.join(', ')}`)
         if (downMs > FAILOVER_MS_MAX) slow.push(name)
       })
