@@ -1,12 +1,18 @@
 /** Volumes through the command line, on nodes whose pods are processes. */
-import { existsSync, readdirSync, writeFileSync } from 'node:fs'
+import { existsSync, linkSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { suite } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { VolumeView } from '../../node/dialects/native/schema/api.ts'
+import type { SetAsideDataView } from '../../node/dialects/native/schema/volumes.ts'
 import { LocalCluster } from '../harness/local-cluster.ts'
+import { RSYNC } from '../harness/prerequisites/catalog.ts'
+import { need, needRoot } from '../harness/prerequisites/prerequisite.ts'
 import type { Finished } from '../harness/run-command.ts'
 import { until } from '../harness/run-command.ts'
+
+needRoot()
+need(RSYNC)
 
 const WITHIN_MS = 60_000
 const story = suite<{ cluster: LocalCluster }>('volumes of a cluster')
@@ -62,6 +68,7 @@ story('a volume moves with its files and its pods, and the old copy is deleted',
   const to = ['ash', 'birch', 'cedar'].find(name => name !== from) as string
   const moved = await tutti(context, 'volume', 'move', 'data', to)
   assert.is(moved.code, 0, moved.stderr)
+  assert.match(moved.stderr, 'db.1 will stop only for the last changes')
   await until('the pod on the other node', WITHIN_MS, async () => {
     const { stdout } = await tutti(context, 'exec', 'db.1', 'cat', 'data/visits')
     return stdout === `${from}\n${to}\n` ? true : null
@@ -100,6 +107,34 @@ story('removing a volume requires confirmation, and deletes its files', async co
   assert.is((await tutti(context, 'volume', 'rm', '--yes', 'data')).code, 0)
   assert.equal(filesOn(context, node ?? ''), [])
   assert.match((await tutti(context, 'volume', 'ls')).stderr, /no volumes/)
+})
+
+story('a promotion activates the standby copy, and the old files stay aside until a user deletes them', async context => {
+  const folderOn = (node: string): string => join(context.cluster.directory, node, 'volumes', 'ledger')
+  const succeed = async (line: string): Promise<string> => {
+    const { code, stdout, stderr } = await tutti(context, ...line.split(' '))
+    assert.is(code, 0, stderr)
+    return stdout
+  }
+  const client = context.cluster.node(0).client(AbortSignal.timeout(4 * WITHIN_MS))
+  mkdirSync(folderOn('birch'), { recursive: true })
+  writeFileSync(join(folderOn('birch'), 'entries'), 'copied')
+  linkSync(join(folderOn('birch'), 'entries'), join(folderOn('birch'), 'link'))
+  await succeed('volume create ledger --on birch --replicas 2 --copy-every 1h')
+  const { node: standby } = await until('the first copy', WITHIN_MS, async () => {
+    const volume = (await client.volumes()).find(({ name }) => name === 'ledger')
+    return volume?.copies.find(({ asOf }) => asOf !== null) ?? null
+  })
+  writeFileSync(join(folderOn('birch'), 'late'), 'not copied')
+  await succeed('volume promote --force --yes ledger')
+  await until('the old files to be set aside', WITHIN_MS, async () => (await client.setAsideData())[0] ?? null)
+  assert.equal(readdirSync(folderOn(standby)), ['entries', 'link'])
+  assert.is(statSync(join(folderOn(standby), 'link')).nlink, 2)
+  const [aside] = (JSON.parse(await succeed('volume aside -o json')) as { items: SetAsideDataView[] }).items
+  assert.equal([aside?.node, readdirSync(aside?.path ?? '')], ['birch', ['entries', 'late', 'link']])
+  assert.is((await tutti(context, 'volume', 'rm-aside', 'ledger', aside?.label ?? '')).code, 2)
+  await succeed(`volume rm-aside --yes ledger ${aside?.label}`)
+  assert.equal([existsSync(aside?.path ?? ''), await client.setAsideData()], [false, []])
 })
 
 story.run()
