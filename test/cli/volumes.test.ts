@@ -109,32 +109,39 @@ story('removing a volume requires confirmation, and deletes its files', async co
   assert.match((await tutti(context, 'volume', 'ls')).stderr, /no volumes/)
 })
 
-story('a promotion activates the standby copy, and the old files stay aside until a user deletes them', async context => {
-  const folderOn = (node: string): string => join(context.cluster.directory, node, 'volumes', 'ledger')
-  const succeed = async (line: string): Promise<string> => {
-    const { code, stdout, stderr } = await tutti(context, ...line.split(' '))
-    assert.is(code, 0, stderr)
-    return stdout
-  }
-  const client = context.cluster.node(0).client(AbortSignal.timeout(4 * WITHIN_MS))
-  mkdirSync(folderOn('birch'), { recursive: true })
-  writeFileSync(join(folderOn('birch'), 'entries'), 'copied')
-  linkSync(join(folderOn('birch'), 'entries'), join(folderOn('birch'), 'link'))
-  await succeed('volume create ledger --on birch --replicas 2 --copy-every 1h')
-  const { node: standby } = await until('the first copy', WITHIN_MS, async () => {
-    const volume = (await client.volumes()).find(({ name }) => name === 'ledger')
-    return volume?.copies.find(({ asOf }) => asOf !== null) ?? null
-  })
-  writeFileSync(join(folderOn('birch'), 'late'), 'not copied')
-  await succeed('volume promote --force --yes ledger')
-  await until('the old files to be set aside', WITHIN_MS, async () => (await client.setAsideData())[0] ?? null)
-  assert.equal(readdirSync(folderOn(standby)), ['entries', 'link'])
-  assert.is(statSync(join(folderOn(standby), 'link')).nlink, 2)
-  const [aside] = (JSON.parse(await succeed('volume aside -o json')) as { items: SetAsideDataView[] }).items
-  assert.equal([aside?.node, readdirSync(aside?.path ?? '')], ['birch', ['entries', 'late', 'link']])
-  assert.is((await tutti(context, 'volume', 'rm-aside', 'ledger', aside?.label ?? '')).code, 2)
-  await succeed(`volume rm-aside --yes ledger ${aside?.label}`)
-  assert.equal([existsSync(aside?.path ?? ''), await client.setAsideData()], [false, []])
-})
+story(
+  'a promotion activates the standby copy, and the old files stay aside until a user deletes them',
+  async context => {
+    const folderOn = (node: string): string => join(context.cluster.directory, node, 'volumes', 'ledger')
+    const succeed = async (line: string): Promise<string> => {
+      const { code, stdout, stderr } = await tutti(context, ...line.split(' '))
+      assert.is(code, 0, stderr)
+      return stdout
+    }
+    const client = context.cluster.node(0).client(AbortSignal.timeout(4 * WITHIN_MS))
+    mkdirSync(folderOn('birch'), { recursive: true })
+    writeFileSync(join(folderOn('birch'), 'entries'), 'copied')
+    linkSync(join(folderOn('birch'), 'entries'), join(folderOn('birch'), 'link'))
+    await succeed('volume create ledger --on birch --replicas 2 --copy-every 1h')
+    const { node: standby } = await until('the first copy', WITHIN_MS, async () => {
+      const volume = (await client.volumes()).find(({ name }) => name === 'ledger')
+      return volume?.copies.find(({ asOf }) => asOf !== null) ?? null
+    })
+    writeFileSync(join(folderOn('birch'), 'late'), 'not copied')
+    await succeed('volume promote --force --yes ledger')
+    await until(
+      'the old files to be set aside',
+      WITHIN_MS,
+      async () => (await client.setAsideData())[0] ?? null,
+    )
+    assert.equal(readdirSync(folderOn(standby)), ['entries', 'link'])
+    assert.is(statSync(join(folderOn(standby), 'link')).nlink, 2)
+    const [aside] = (JSON.parse(await succeed('volume aside -o json')) as { items: SetAsideDataView[] }).items
+    assert.equal([aside?.node, readdirSync(aside?.path ?? '')], ['birch', ['entries', 'late', 'link']])
+    assert.is((await tutti(context, 'volume', 'rm-aside', 'ledger', aside?.label ?? '')).code, 2)
+    await succeed(`volume rm-aside --yes ledger ${aside?.label}`)
+    assert.equal([existsSync(aside?.path ?? ''), await client.setAsideData()], [false, []])
+  },
+)
 
 story.run()

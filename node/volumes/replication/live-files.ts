@@ -3,7 +3,7 @@
  * aside. The caller holds the volume's lock.
  */
 import type { PendingActivation } from '../../../scheduler/index.ts'
-import { conflict } from '../../diagnostics/errors.ts'
+import { conflict, hasCode } from '../../diagnostics/errors.ts'
 import type { VolumeFiles } from '../files/volume-files.ts'
 import { userOnNode } from '../responder.ts'
 import {
@@ -51,7 +51,10 @@ export const setAside = async (context: Context, { name }: KnownVolume): Promise
     await replaceLive(context, name, { label: BLANK_LABEL })
   }
   await context.copies.forget(name)
-  await context.store.remove(name)
+  // A stopped container may still refer to the volume. It is empty now, so it may stay.
+  await context.store.remove(name).catch(thrown => {
+    if (!hasCode(thrown, 'E_CONFLICT')) throw thrown
+  })
 }
 
 /** Records that the live files are the volume's current data. */
