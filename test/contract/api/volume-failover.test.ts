@@ -54,7 +54,7 @@ const start = async (owner: string) => {
 }
 
 test('promote shows the loss, requires confirmation, and waits for fencing, which force cannot skip', async () => {
-  const { run, local, kill, fence, row, refs, commit, tokenFor, world } = await start('birch')
+  const { run, local, remote, kill, fence, row, refs, commit, tokenFor, world } = await start('birch')
   assert.match((await run('volume promote data --yes')).err, 'its node birch is alive')
   kill('birch')
   assert.match((await run('volume promote data')).err, /up to 24 s of later writes.*--yes/s)
@@ -65,10 +65,7 @@ test('promote shows the loss, requires confirmation, and waits for fencing, whic
     [409, 'a pod on birch may write until its lease has expired'],
   )
   const tenant = bearer(await tokenFor('operator', { namespace: 'shop' }))
-  assert.ok(
-    (await post(local, '/volumes/data/promote', {}, tenant.headers)).status >= 403,
-    'another tenant is denied',
-  )
+  assert.is((await post(remote, '/volumes/data/promote', {}, tenant.headers)).status, 404, 'another tenant has no such volume')
   assert.match((await run('node rm birch')).err, 'tutti volume promote data')
   const promoting = run('volume promote data --yes')
   fence('birch')
