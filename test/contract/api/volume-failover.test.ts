@@ -65,7 +65,11 @@ test('promote shows the loss, requires confirmation, and waits for fencing, whic
     [409, 'a pod on birch may write until its lease has expired'],
   )
   const tenant = bearer(await tokenFor('operator', { namespace: 'shop' }))
-  assert.is((await post(remote, '/volumes/data/promote', {}, tenant.headers)).status, 404, 'another tenant has no such volume')
+  assert.is(
+    (await post(remote, '/volumes/data/promote', {}, tenant.headers)).status,
+    404,
+    'another tenant has no such volume',
+  )
   assert.match((await run('node rm birch')).err, 'tutti volume promote data')
   const promoting = run('volume promote data --yes')
   fence('birch')

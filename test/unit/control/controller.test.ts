@@ -2,7 +2,16 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import type { Member, MemberState } from '../../../gossip/index.ts'
 import { controllerActor } from '../../../node/control/controller.actor.ts'
-import { type Command, type NodeId, type NodeRegistration, type Outcome, PROTOCOL, VOLUME_KIND, volumeRefOf, type WorkloadSpec } from '../../../scheduler/index.ts'
+import {
+  type Command,
+  type NodeId,
+  type NodeRegistration,
+  type Outcome,
+  PROTOCOL,
+  VOLUME_KIND,
+  volumeRefOf,
+  type WorkloadSpec,
+} from '../../../scheduler/index.ts'
 import { createWorld, type TestNode, type World } from '../consensus/world.ts'
 
 type WithoutTime<C> = C extends unknown ? Omit<C, 'atMs'> : never
@@ -287,10 +296,21 @@ test('when the leader dies with a replicated volume, the next leader fences its 
   const row = () => VOLUME_KIND.get(witness.consensus.state(), 'data')
   await submit({ type: 'cluster/Upgrade', protocol: PROTOCOL })
   const policy = { replicas: 2, maxDataLossMs: 60_000 }
-  await submit({ type: 'object/Put', spec: { type: 'volume', name: 'data', node: owner as NodeId, policy }, checkIndex: 0 })
+  await submit({
+    type: 'object/Put',
+    spec: { type: 'volume', name: 'data', node: owner as NodeId, policy },
+    checkIndex: 0,
+  })
   const containers = [{ ...web.pod.containers[0]!, mounts: [{ path: 'data', source: { volume: 'data' } }] }]
-  await submit({ type: 'workload/Apply', spec: { ...web, count: 1, pod: { labels: {}, containers } }, checkIndex: null })
-  await world.until('there is a standby', () => podsOn(witness, owner) === 1 && row()?.status?.standbys.length === 1)
+  await submit({
+    type: 'workload/Apply',
+    spec: { ...web, count: 1, pod: { labels: {}, containers } },
+    checkIndex: null,
+  })
+  await world.until(
+    'there is a standby',
+    () => podsOn(witness, owner) === 1 && row()?.status?.standbys.length === 1,
+  )
   const { node } = row()!.status!.standbys[0]!
   const copy = { id: 'c1', asOfMs: witness.clock.wallMs() }
   assert.ok((await submit({ type: 'volume/ReportCopy', volumes: [volumeRefOf(row()!)], node, copy })).ok)
