@@ -179,7 +179,8 @@ const SAMPLES: { readonly [Route in keyof typeof ACCESS]: Sample } = {
   'POST /volumes/:name/backups': { path: '/volumes/data/backups', body: {}, status: 400 },
   'DELETE /volumes/:name/backups': { path: '/volumes/data/backups?id=4f2a9c1e', status: 400 },
   'POST /volumes/:name/restore': { path: '/volumes/data/restore', body: {}, status: 400 },
-  'GET /volumes/:name/move': { path: '/volumes/data/move' },
+  // A viewer could not create a volume to ask about.
+  'GET /volumes/:name/move': { path: '/volumes/none/move', status: 404 },
   'GET /set-aside': {},
   'DELETE /volumes/:name/set-aside/:node/:label': {
     path: '/volumes/data/set-aside/ash/aside-1',
