@@ -25,6 +25,7 @@ import {
   makeDirectory,
   mountDirectory,
   never,
+  onCleanUp,
   openFiles,
   sh,
   startWriter,
@@ -74,6 +75,22 @@ test('a write through mmap reaches the image, although it changes no timestamp',
   const writer = await startWriter(live, [need(PYTHON_3), '-c', MAPPER])
   files.running.push(writer)
   await captureOnce(files)
+  await writeMapped(writer, 'b')
+  assert.is(sh(await captureOnce(files), 'head -c 1 mapped'), 'b')
+})
+
+test('a file that was skipped as unchanged is copied again after a write through mmap', async () => {
+  const files = openFiles()
+  const live = await files.live('data')
+  sh(live, 'truncate -s 2M mapped')
+  const writer = await startWriter(live, [need(PYTHON_3), '-c', MAPPER])
+  files.running.push(writer)
+  // The file seems to have been quiet for a minute, while its page is still dirty.
+  const { now } = Date
+  Date.now = () => now() + 60_000
+  onCleanUp(() => Object.assign(Date, { now }))
+  const version = async () => sh(await captureOnce(files), 'stat -c "%i %z" mapped')
+  assert.is(await version(), await version(), 'restic can skip the unchanged file')
   await writeMapped(writer, 'b')
   assert.is(sh(await captureOnce(files), 'head -c 1 mapped'), 'b')
 })
