@@ -4,7 +4,7 @@
  */
 import { spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import { writeFile } from 'node:fs/promises'
 import type { Socket } from 'node:net'
 import { getPriority } from 'node:os'
@@ -25,7 +25,8 @@ let scope: { cgroup: string | null } | null = null
 /** Under systemd, starts a scope that lasts until the daemon exits. Its cgroup stays null without cgroup v2. */
 const openScope = (): NonNullable<typeof scope> => {
   const opened: NonNullable<typeof scope> = { cgroup: null }
-  const isService = process.env.INVOCATION_ID !== undefined && existsSync('/run/systemd/system')
+  const isService =
+    existsSync('/run/systemd/system') && /^0::.*\.service/m.test(readFileSync('/proc/self/cgroup', 'utf8'))
   if (!isService || process.getuid?.() !== 0) return opened
   const unit = `tutti-copies-${randomUUID()}.scope`
   const properties = ['Delegate=yes', `CPUWeight=${SCOPE_WEIGHT}`, `IOWeight=${SCOPE_WEIGHT}`]
