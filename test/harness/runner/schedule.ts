@@ -56,6 +56,8 @@ const DEADLINE_SECONDS: PathTable<number> = {
   'test/chaos/': 600,
   // It downloads packages while other files run.
   'test/cli/install/': 480,
+  // Each run of restic derives a key with scrypt.
+  'test/cli/recovery/': 480,
   // Twenty deploys of four pods, one after another.
   'test/clients/builds/small-disk.test.ts': 600,
   'test/compat/': 720,
