@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../node/async/clock.ts'
-import { conflict } from '../../../node/diagnostics/errors.ts'
+import { conflict, Failure } from '../../../node/diagnostics/errors.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
 import { generateIdentity } from '../../../node/transport/identity.ts'
 import { createLibp2pTransport } from '../../../node/transport/libp2p.ts'
@@ -125,6 +125,14 @@ test('a pull fails if the permission is missing at its start or at its end', asy
   assert.is(sh(side, 'ls'), '')
   assert.equal(requests, [{ from: targetId, names: ['data'], source: 'live', purpose }])
   assert.is((await failureFrom(pull())).message, 'the volume has another owner')
+})
+
+test('a timeout on the peer is not reported as an unreachable node', async () => {
+  const { target, from } = await twoNodes({
+    authorize: () => Promise.reject(new Failure('E_TIMEOUT', 'too slow')),
+  })
+  const { code, message } = await failureFrom(target.captureOn(from, ['data'], { purpose, signal: never }))
+  assert.equal([code, message], ['E_TIMEOUT', 'too slow'])
 })
 
 test('an interrupted pull fails, and the next one completes the side', async () => {

@@ -2,6 +2,7 @@
  * Lends the images of volumes to backups and standbys. An image stays on disk after its release, so that the next capture
  * is incremental. While a slow reader such as a backup holds it, a second image keeps standby copies going.
  */
+import { backoffMs } from '../../../../scheduler/index.ts'
 import type { Clock } from '../../../async/clock.ts'
 import { createNotifier, pause } from '../../../async/stream.ts'
 import { hasCode, invalid } from '../../../diagnostics/errors.ts'
@@ -101,7 +102,7 @@ export const createCaptures = (deps: CapturesDeps): Pick<VolumeFiles, 'capture' 
 
   const noteOverdue = (volume: Volume, failure: unknown): void => {
     const count = (volume.overdue?.count ?? 0) + 1
-    const delayMs = count === 1 ? 0 : Math.min(BACKOFF_MS_MAX, BACKOFF_MS_MIN * 2 ** (count - 2))
+    const delayMs = count === 1 ? 0 : backoffMs(BACKOFF_MS_MIN, BACKOFF_MS_MAX, count - 2)
     volume.overdue = { count, untilMs: clock.monotonicMs() + delayMs, failure }
   }
 

@@ -55,9 +55,13 @@ export const createImager = ({ users, patcher, clock, pauseMsMax }: ImagerDeps):
       ({ canWrite }) => canWrite,
     )
 
-  /** Returns false if the files keep changing, or if a process was continued. */
+  const hasNewWriter = async (jobs: readonly Job[], writers: readonly VolumeUser[]): Promise<boolean> =>
+    (await listWriters(jobs)).some(({ id }) => writers.every(writer => writer.id !== id))
+
+  /** Returns false if the files keep changing, if a process was continued, or if another container has started. */
   const passUntilStable = async (
     jobs: readonly Job[],
+    writers: readonly VolumeUser[],
     pause: Pause | null,
     signal: AbortSignal,
   ): Promise<boolean> => {
@@ -69,6 +73,7 @@ export const createImager = ({ users, patcher, clock, pauseMsMax }: ImagerDeps):
       const results = await Promise.all(jobs.map(({ live, digest }) => isUnchanged(live, digest, work)))
       if (pause?.isIntact() === false) return false
       if (results.every(Boolean)) return true
+      if (await hasNewWriter(jobs, writers)) return false
     }
     return false
   }
@@ -90,7 +95,7 @@ export const createImager = ({ users, patcher, clock, pauseMsMax }: ImagerDeps):
     const resume = (): void => void pause?.resume()
     limited.addEventListener('abort', resume)
     try {
-      if (!(await passUntilStable(jobs, pause, limited))) return null
+      if (!(await passUntilStable(jobs, writers, pause, limited))) return null
       limited.throwIfAborted()
     } finally {
       cancel()
@@ -98,8 +103,7 @@ export const createImager = ({ users, patcher, clock, pauseMsMax }: ImagerDeps):
       await pause?.resume()
     }
     const pausedMs = pause === null ? 0 : Math.round(clock.monotonicMs() - beganMs)
-    const isAlone = (await listWriters(jobs)).every(({ id }) => writers.some(writer => writer.id === id))
-    return isAlone ? { asOfMs, pausedMs } : null
+    return (await hasNewWriter(jobs, writers)) ? null : { asOfMs, pausedMs }
   }
 
   const update = async (

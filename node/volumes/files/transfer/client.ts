@@ -1,7 +1,7 @@
 /** Requests captures from peers, and pulls their files into sides with rsync. */
 import { utimes } from 'node:fs/promises'
 import type { Clock } from '../../../async/clock.ts'
-import { Failure, failureOf } from '../../../diagnostics/errors.ts'
+import { Failure, failureOf, hasCode } from '../../../diagnostics/errors.ts'
 import { type Peer, unreachable } from '../../../peers/peer.ts'
 import { createSessionChannel, type SessionChannel } from '../../../peers/session-channel.ts'
 import type { ShapeOf } from '../../../peers/shape.ts'
@@ -68,6 +68,7 @@ export const createClient = ({
     use: (stream: Stream) => Promise<T>,
   ): Promise<T> => {
     let close = (): void => undefined
+    let isOpen = false
     try {
       const pipe = await transport.open(
         peer.id,
@@ -76,6 +77,7 @@ export const createClient = ({
       )
       const channel = createSessionChannel(pipe, clock)
       close = channel.close
+      isOpen = true
       signal.addEventListener('abort', close)
       stopped.addEventListener('abort', () => channel.close(), { signal: channel.closed })
       for (const each of [signal, stopped]) each.throwIfAborted()
@@ -83,7 +85,8 @@ export const createClient = ({
     } catch (thrown) {
       close()
       signal.throwIfAborted()
-      throw unreachable(peer, failureOf(thrown))
+      // On an open stream, a timeout is the peer's own, such as the limit of a pause.
+      throw isOpen && hasCode(thrown, 'E_TIMEOUT') ? thrown : unreachable(peer, failureOf(thrown))
     } finally {
       signal.removeEventListener('abort', close)
     }
