@@ -19,6 +19,8 @@ const FLAGS = [
   '--disable-sync',
 ]
 const WITHIN_MS = 20_000
+/** xterm.js warns when one of its idle tasks is descheduled. That measures the machine's load, not the page. */
+const SLOW_MACHINE = /^task queue exceeded allotted deadline by \d+ms$/
 const AXE = readFileSync(fileURLToPath(import.meta.resolve('axe-core/axe.min.js')), 'utf8')
 
 export type Visit = {
@@ -77,7 +79,9 @@ const visitOf = async (context: BrowserContext): Promise<Visit> => {
   let errors: string[] = []
   page.on('pageerror', error => errors.push(error.stack ?? error.message))
   page.on('console', message => {
-    if (message.type() === 'error' || message.type() === 'warning') errors.push(message.text())
+    const isFault =
+      message.type() === 'error' || (message.type() === 'warning' && !SLOW_MACHINE.test(message.text()))
+    if (isFault) errors.push(message.text())
   })
   return {
     page,
