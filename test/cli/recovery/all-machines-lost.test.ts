@@ -78,7 +78,7 @@ const deploy = async (name: string, node: string): Promise<void> => {
   const script = `echo "$PASSWORD" >> data/rows; echo $(cat data/rows) >> ${desk}/${name}.starts; exec sleep 1000`
   const container = {
     command: ['sh', '-c', script],
-    env: { PASSWORD: { secret: 'db', key: 'password' } },
+    envFrom: [{ name: 'PASSWORD', config: 'db', key: 'password' }],
     mounts: [{ path: 'data', volume: name }],
   }
   await api().createVolume({ name, node, shared: false })
