@@ -139,7 +139,7 @@ test("the state is backed up when a target is set, and again after a volume's fi
   assert.equal([second.volumeCount, second.warnings], [2, []])
 })
 
-test('after all machines are destroyed, another key restores nothing', async () => {
+test('after all machines are destroyed, another key and --verify restore nothing', async () => {
   for (const node of cluster.nodes) node.kill()
   await killOrphans(cluster.directory)
   await cluster.stop()
@@ -148,6 +148,7 @@ test('after all machines are destroyed, another key restores nothing', async () 
   writeFileSync(join(desk, 'other.key'), `tuttikey_${'A'.repeat(43)}`)
   const done = await shell('ash', `tutti ${RESTORE[0]?.line.replace('secrets.key', 'other.key')}`)
   assert.match(done.stderr, 'this recovery key does not open the backups')
+  assert.match((await tutti(`${RESTORE[0]?.line} --verify`)).stdout, /workloads +3/)
   assert.not.ok(existsSync(nodeNamed('ash').directory), 'no data directory is created')
 })
 

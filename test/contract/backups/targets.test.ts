@@ -1,5 +1,7 @@
 /** Backup targets with real restic: on another node over libp2p, in a directory, and on a real SFTP server. */
+import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import {
   existsSync,
   mkdirSync,
@@ -16,10 +18,11 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../node/async/clock.ts'
 import { connectTargets } from '../../../node/backups/connect.ts'
-import { putRecord, TARGET_KIND } from '../../../node/backups/records.ts'
+import { putRecord, RESTORE_KIND, TARGET_KIND } from '../../../node/backups/records.ts'
 import { sealRecoveryKey, sealTarget } from '../../../node/backups/sealing.ts'
 import type { Repository } from '../../../node/backups/targets/repository.ts'
 import { type TargetRequest, validateTarget } from '../../../node/backups/targets/settings.ts'
+import { openTunnel } from '../../../node/backups/targets/tunnel.ts'
 import type { Failure } from '../../../node/diagnostics/errors.ts'
 import { silentLog as log } from '../../../node/diagnostics/log.ts'
 import { createVault } from '../../../node/secrets/vault.ts'
@@ -31,7 +34,7 @@ import { createSshKey, startSftpServer } from '../../harness/backups/servers.ts'
 import { fakeLog } from '../../harness/fake-consensus.ts'
 import { RESTIC } from '../../harness/prerequisites/catalog.ts'
 import { need, needRoot } from '../../harness/prerequisites/prerequisite.ts'
-import { attempt, must, run } from '../../harness/run-command.ts'
+import { attempt, must, run, until } from '../../harness/run-command.ts'
 import { nodeFacts, SECRET } from '../../unit/scheduler/fixtures.ts'
 import { mesh } from '../transport/world.ts'
 
@@ -190,6 +193,31 @@ test('a directory must exist, is read through the node that wrote it, and keeps 
   await rejects(backUp('disk', 'more'), 'E_BACKUP_FULL', /is full/)
 })
 
+test('the lock of a killed restic does not block the next run', async () => {
+  const repository = join(root, 'disk', PATH)
+  rmSync(join(root, 'disk', 'other'))
+  const env = { ...process.env, RESTIC_PASSWORD: await createRecoveryKey() }
+  await ash.targets.updateKeys({ target: 'disk', node: ash.id }, PATH)
+  const child = spawn('restic', ['--no-cache', '-r', repository, 'backup', '--stdin'], { env })
+  const locks = () => readdirSync(join(repository, 'locks')).filter(name => /^[0-9a-f]{64}$/.test(name))
+  await until('a lock', 120_000, () => locks()[0] ?? null)
+  child.kill('SIGKILL')
+  await once(child, 'exit')
+  await using(ash.targets.openForWriting('disk', PATH), ['forget', '--group-by=host', '--keep-last=1'])
+  assert.equal(locks(), [])
+})
+
+test("the tunnel's port forwards nothing without its password", async () => {
+  const transport = { open: () => assert.unreachable('no stream is opened') as never }
+  const tunnel = await openTunnel({ transport, node: birch.facts, target: 'nodes', path: PATH })
+  const url = `http://${tunnel.env.RESTIC_REPOSITORY?.split('@')[1]}config`
+  const status = await fetch(url, { headers: { authorization: `Basic ${btoa('tutti:guess')}` } }).catch(
+    () => null,
+  )
+  tunnel.close?.()
+  assert.equal([status, tunnel.broken?.aborted], [null, false])
+})
+
 test('the target of another cluster is rejected', async () => {
   const url = directory('foreign')
   await plainRestic(join(url, 'cluster'), 'another password', 'init')
@@ -213,6 +241,14 @@ test('SFTP works only with the pinned host key and the right user key', async ()
   await backUp('nas', 'over SFTP')
   assert.is(String(await read(birch, 'nas')), 'over SFTP')
   assert.equal(readdirSync(join(ash.dataDirectory, 'restic', 'tmp')), [], 'the SSH key does not stay on disk')
+})
+
+test('a cluster that was restored for a drill cannot write to a target', async () => {
+  const record = { atMs: 4, target: 'nas', nodes: {}, errors: [], isReadOnly: true as const }
+  cluster.commit({ ...putRecord(RESTORE_KIND, 'cluster', record), atMs: 4 })
+  await rejects(backUp('nas', 'drill'), 'E_CONFLICT', /does not write backups/)
+  const changing = ash.targets.openForChanging({ target: 'nas' }, PATH)
+  await rejects(changing, 'E_CONFLICT', /does not write backups/)
 })
 
 test.run()

@@ -5,7 +5,13 @@ import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../node/async/clock.ts'
-import { KEY_KIND, putRecord, REPOSITORY_KIND, RESTORE_KIND, TARGET_KIND } from '../../../node/backups/records.ts'
+import {
+  KEY_KIND,
+  putRecord,
+  REPOSITORY_KIND,
+  RESTORE_KIND,
+  TARGET_KIND,
+} from '../../../node/backups/records.ts'
 import { listStateBackups } from '../../../node/backups/state-health.ts'
 import type { Repository, Targets } from '../../../node/backups/targets/repository.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
@@ -41,7 +47,14 @@ const createWorld = () => {
       world.events.push(...eventsOf(entry, state).map(({ subject, verb }) => `${subject} ${verb}`))
   })
   const parts = {
-    ...{ self: node.id, node, dataDirectory, consensus, log: silentLog, stopped: new AbortController().signal },
+    ...{
+      self: node.id,
+      node,
+      dataDirectory,
+      consensus,
+      log: silentLog,
+      stopped: new AbortController().signal,
+    },
     clock: { ...systemClock(), wallMs: () => world.nowMs },
     targets: async () => ({ openForWriting: async () => repository }) as unknown as Targets,
   } as unknown as RecoveryParts
@@ -75,7 +88,8 @@ test("the state is backed up at once, hourly, and soon after a change; only this
 
 test('a failure is one event and stays in the state, is overdue after two hours, and ends with a success', async () => {
   const { log, world, runAt, setTarget } = createWorld()
-  const health = () => listStateBackups(log.state, world.nowMs).map(each => [each.failure?.code, each.isOverdue])
+  const health = () =>
+    listStateBackups(log.state, world.nowMs).map(each => [each.failure?.code, each.isOverdue])
   setTarget()
   await runAt(0)
   world.events.length = 0
@@ -94,11 +108,29 @@ test("a replaced recovery key opens the state's repository until that has a back
   setTarget()
   await runAt(0)
   for (const [name, path] of Object.entries({ state: 'cluster', data: 'volumes/default/data' }))
-    put(putRecord(REPOSITORY_KIND, name, { target: 'default', url: 's3:host/bucket', path, keyId: 'k', recoveryId: 'old' }))
+    put(
+      putRecord(REPOSITORY_KIND, name, {
+        target: 'default',
+        url: 's3:host/bucket',
+        path,
+        keyId: 'k',
+        recoveryId: 'old',
+      }),
+    )
   const recoveryKey = { id: 'new', text: '' }
-  log.commit({ type: 'cluster/ShareKeys', atMs: 0, key: '0'.repeat(16), before: null, sealed: {}, recoveryKey })
+  log.commit({
+    type: 'cluster/ShareKeys',
+    atMs: 0,
+    key: '0'.repeat(16),
+    before: null,
+    sealed: {},
+    recoveryKey,
+  })
   put(putRecord(KEY_KIND, 'recovery', { id: 'new', sealed: {} }))
-  const keys = () => listRepositoryTasks(parts).map(({ key }) => key).sort()
+  const keys = () =>
+    listRepositoryTasks(parts)
+      .map(({ key }) => key)
+      .sort()
   assert.equal(keys(), ['keys data new'])
   assert.equal(await runAt(1), ['backup'])
   assert.equal(keys(), ['keys data new', 'keys state new'])
@@ -107,7 +139,15 @@ test("a replaced recovery key opens the state's repository until that has a back
 test('a cluster that was restored for a drill writes no backups', async () => {
   const { put, runAt, setTarget } = createWorld()
   setTarget()
-  put(putRecord(RESTORE_KIND, 'cluster', { atMs: 0, target: 'default', nodes: {}, errors: [], isReadOnly: true }))
+  put(
+    putRecord(RESTORE_KIND, 'cluster', {
+      atMs: 0,
+      target: 'default',
+      nodes: {},
+      errors: [],
+      isReadOnly: true,
+    }),
+  )
   assert.equal(await runAt(0), [])
 })
 
