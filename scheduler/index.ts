@@ -152,12 +152,10 @@ export { isStallTimeout, stallTimeoutMsOf } from './rules/pods/stalled-node.ts'
 export { formatStopped, KEEP_PODS_MS, podsKeptMsOf } from './rules/pods/stopped-node.ts'
 export { isPastNotice, NOTICE_MS_MAX } from './rules/pods/termination-notice.ts'
 export { isSuspended, type NextTime, nextRunMs } from './rules/schedule/steps.ts'
-export { findWriters, writtenUntilMs } from './rules/volumes/fencing.ts'
+export { findWriters } from './rules/volumes/fencing.ts'
 export {
-  findReplicatedGroups,
   findVolumeGroup,
   findVolumeGroups,
-  groupCopyOf,
   type VolumeGroup,
 } from './rules/volumes/groups.ts'
 export { listPromotions, type Promotion } from './rules/volumes/promotion.ts'
@@ -203,7 +201,6 @@ export {
   workloadsWithVolume,
 } from './rules/workloads/shared-storage.ts'
 export {
-  COPY_EVERY_MS_DEFAULT,
   findDeclaredVolumes,
   isMounted,
   isPlainVolume,

@@ -14,7 +14,7 @@ export type Volume = {
    */
   readonly movingTo?: NodeId
   readonly bytes?: number
-  /** A Docker volume plugin. Defaults to the engine's `local` driver. */
+  /** A volume plugin of the container engine. Defaults to its `local` driver. */
   readonly driver?: string
   /** The driver's options. Credentials are redacted, except in volumes that were created before protocol 5. */
   readonly options?: Readonly<Record<string, string>>
@@ -22,7 +22,7 @@ export type Volume = {
   readonly sealedOptions?: string
   /** For a shared volume: only one node may mount it at a time, and its pods have a lease. */
   readonly exclusive?: true
-  /** The Kubernetes PersistentVolume that provides the storage. */
+  /** The PersistentVolume that provides the storage. */
   readonly persistentVolume?: string
   /**
    * Set while a claim waits for a PersistentVolume. Its containers wait too. `reserved` accepts only a PersistentVolume

@@ -10,7 +10,7 @@ const columns: readonly Column<SetAsideDataView>[] = [
   { title: 'PATH', cell: data => data.path },
 ]
 
-export const command = listCommand(
+export const command = listCommand<SetAsideDataView>(
   argument('volume', 'show only the data of these volumes', 'any'),
   ['tutti volume aside', 'tutti volume aside data'],
   (names, { client }) => ({

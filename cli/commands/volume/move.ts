@@ -33,7 +33,7 @@ const fetchMove = (name: string, { client }: CommandContext): Promise<VolumeMove
         name,
         node: volume.node,
         to: volume.movingTo,
-        phase: 'switching',
+        phase: 'switching' as const,
         receivedBytes: null,
         error: null,
       }
