@@ -25,7 +25,7 @@ const NAMED_MAX = 3
 
 /**
  * Also redirects the moves whose target is the node. A move that is under way continues. Otherwise a standby is
- * preferred, because it has most of the files.
+ * preferred, because it already has the pods' images.
  */
 export const planEvacuation = (state: State, id: NodeId): Evacuation => {
   const names = VOLUME_KIND.list(state)

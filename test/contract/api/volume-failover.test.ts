@@ -1,7 +1,13 @@
 /** `tutti volume promote`, and the volumes of nodes that are drained, leave or are removed, through the CLI and the API. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import { type NodeId, type UntimedCommand, VOLUME_KIND, volumeRefOf } from '../../../scheduler/index.ts'
+import {
+  type Node,
+  type NodeId,
+  type UntimedCommand,
+  VOLUME_KIND,
+  volumeRefOf,
+} from '../../../scheduler/index.ts'
 import { bearer, closeAll, post, startApiCluster } from '../../harness/api/api-cluster.ts'
 import { spec } from '../../harness/api/world.ts'
 import { tutti } from '../../harness/fake-terminal.ts'
@@ -105,6 +111,53 @@ test('leave --move-volumes moves each group, to its standby if it has one, and l
     }
   const { code, err } = await leaving
   assert.equal([code, calls.leave], [0, 1], err)
+})
+
+test('with a member of an earlier version, drain --move-volumes warns, and moves a group the old way', async () => {
+  const { world, local } = await startApiCluster(['ash', 'birch'])
+  const nodes = world.log.state.nodes as Map<NodeId, Node>
+  nodes.set(id('birch'), { ...nodes.get(id('birch'))!, protocol: 4 })
+  const names = ['data', 'wal']
+  const rows = () => names.map(name => VOLUME_KIND.get(world.log.state, name)!)
+  const putOn = (node: string): void => {
+    for (const name of names) {
+      const spec = { type: 'volume', name, node: id(node) } as const
+      world.log.commit({ type: 'object/Put', spec, checkIndex: null, atMs: Date.now() })
+    }
+  }
+  putOn('ash')
+  const { pod } = spec('db')
+  const mounts = names.map(volume => ({ path: `/${volume}`, source: { volume } }))
+  world.apply(spec('db', { pod: { ...pod, containers: [{ ...pod.containers[0]!, mounts }] } }))
+  world.settle()
+  const draining = tutti('socketPath' in local ? local.socketPath : '', ['drain', 'ash', '--move-volumes'])
+  await until('the drain', WITHIN_MS, () => !world.log.state.nodes.get(id('ash'))!.schedulable || null)
+  for (const { spec, status } of rows()) assert.equal([spec.movingTo, status], [id('birch'), undefined])
+  assert.is(rows()[0]!.modifiedIndex, rows()[1]!.modifiedIndex, 'one log entry moves the whole group')
+  world.settle()
+  // What birch writes when it has the files.
+  putOn('birch')
+  world.settle()
+  const { code, out, err } = await draining
+  assert.is(code, 0, err)
+  assert.match(out + err, /data, wal will move to birch.*warning: .*earlier version.*tar archive/s)
+  const running = [...world.log.state.pods.values()].filter(({ state }) => state === 'running')
+  assert.equal(
+    running.map(({ node }) => node),
+    [id('birch')],
+  )
+})
+
+test('drain --move-volumes warns if a node lacks rsync', async () => {
+  const { world, local } = await startApiCluster(['ash', 'birch'], {
+    async *handleVolume() {
+      yield { type: 'volumeOffer', problem: 'rsync is not installed', history: [] }
+    },
+  })
+  const volume = { type: 'volume', name: 'data', node: id('ash') } as const
+  world.log.commit({ type: 'object/Put', spec: volume, checkIndex: 0, atMs: Date.now() })
+  const { text } = await post(local, '/nodes/ash/drain', { moveVolumes: true })
+  assert.match(text, 'warning: ash cannot use rsync (rsync is not installed)')
 })
 
 test('a drain whose volume has no target changes nothing', async () => {

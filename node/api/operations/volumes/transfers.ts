@@ -9,8 +9,6 @@ import {
   volumeRefOf,
 } from '../../../../scheduler/index.ts'
 import { Failure, notFound } from '../../../diagnostics/errors.ts'
-import type { PeerReply } from '../../../peers/peer-message.ts'
-import type { VolumeQuestion } from '../../../peers/volume-message.ts'
 import { isOwn, ownName } from '../../requests/access.ts'
 import { requireNode } from '../../requests/names.ts'
 import {
@@ -27,7 +25,9 @@ import {
   type Written,
 } from '../operation.ts'
 import { checkMesosVolume, isVolumeHiddenFrom } from '../tenancy/mesos-volumes.ts'
+import type { CallNode } from './call-node.ts'
 import { planMove, usersOf } from './move.ts'
+import { EARLIER_VERSION_WARNING, findTarWarning } from './tar-warning.ts'
 
 const QUERY_TIMEOUT_MS = 5_000
 const REMOVE_TIMEOUT_MS = 600_000
@@ -54,33 +54,14 @@ export type SetAsideRow = {
   readonly path: string | null
 }
 
-export type CallNode = (
-  node: Node,
-  query: VolumeQuestion,
-  timeoutMs: number,
-) => Promise<PeerReply | undefined>
-
 const isVisible = (name: string, { caller }: Call): boolean =>
   isOwn(name, caller) && !isVolumeHiddenFrom(caller, name)
 
 const noVolume = (name: string): Failure =>
   notFound({ message: `there is no volume ${name}`, try: 'tutti volume ls', facts: { volume: name } })
 
-const tarWarning = (why: string): string =>
-  `warning: ${why}, so the files move as a tar archive. The pods are stopped for the whole copy, and extended attributes, ACLs, hard links, sparseness and setuid bits may be lost`
-
 export const transferOperations = (deps: OperationDeps, callNode: CallNode) => {
   const { gateway } = deps
-
-  /** Returns the warning if one of the nodes says that it cannot use rsync. */
-  const findTarWarning = async (name: string, nodes: readonly Node[]): Promise<string | null> => {
-    for (const node of nodes) {
-      const offer = await callNode(node, { action: 'offer', name }, QUERY_TIMEOUT_MS).catch(() => undefined)
-      if (offer?.type === 'volumeOffer' && offer.problem !== null)
-        return tarWarning(`${node.name} cannot use rsync (${offer.problem})`)
-    }
-    return null
-  }
 
   const moveWithPreCopy = async (
     call: Call,
@@ -93,7 +74,7 @@ export const transferOperations = (deps: OperationDeps, callNode: CallNode) => {
     const subject = names.length === 1 ? `volume ${names[0]} moves` : `volumes ${names.join(', ')} move`
     if (rows.every(({ status }) => status?.move?.to === to.id))
       return { index: state.index, changed: false, message: `${subject} to ${to.name} already` }
-    const warning = await findTarWarning(names[0]!, [from, to])
+    const warning = await findTarWarning(callNode, names[0]!, [from, to])
     const index = await submit(deps, call, { type: 'volume/Move', volumes: rows.map(volumeRefOf), to: to.id })
     const users = [...new Set(names.flatMap(name => usersOf(state, name)))]
     const note =
@@ -137,7 +118,7 @@ export const transferOperations = (deps: OperationDeps, callNode: CallNode) => {
     const changes = plans.flatMap(({ row, desired }) =>
       desired === null ? [] : [{ spec: desired, checkIndex: row.modifiedIndex }],
     )
-    const warnings = hasTransfer ? [tarWarning('a node of the cluster runs an earlier version')] : []
+    const warnings = hasTransfer ? [EARLIER_VERSION_WARNING] : []
     const message = [...plans.map(plan => plan.message), ...warnings].join('\n')
     if (changes.length === 0) return { index: state.index, changed: false, message }
     const { index } = await transaction(deps, call, async () => {

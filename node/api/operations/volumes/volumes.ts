@@ -5,7 +5,6 @@ import {
   isSharedStorage,
   type Labels,
   type Manifest,
-  type Node,
   type NodeId,
   type State,
   VOLUME_KIND,
@@ -15,8 +14,6 @@ import {
   volumeKey,
 } from '../../../../scheduler/index.ts'
 import { conflict, Failure, invalid, messageOf, notFound } from '../../../diagnostics/errors.ts'
-import type { Peer } from '../../../peers/peer.ts'
-import type { PeerReply } from '../../../peers/peer-message.ts'
 import type { VolumeHere, VolumeQuestion } from '../../../peers/volume-message.ts'
 import { type JsonMap, omitUndefined } from '../../manifests/json.ts'
 import { isOwn, ownName } from '../../requests/access.ts'
@@ -32,6 +29,7 @@ import {
   type Written,
 } from '../operation.ts'
 import { checkMesosVolume, isVolumeHiddenFrom } from '../tenancy/mesos-volumes.ts'
+import { createCallNode } from './call-node.ts'
 import { checkDependents, driverOperations, sharersOf } from './drivers.ts'
 import { usersOf, type VolumeSpec } from './move.ts'
 import { checkVolumePolicy, describePolicy, patchPolicy } from './policies.ts'
@@ -94,23 +92,8 @@ const writableName = (given: string, { caller }: Call): string => {
 }
 
 export const volumeOperations = (deps: OperationDeps) => {
-  const { gateway, peers, node: self } = deps
-
-  const callNode = async (
-    node: Node,
-    query: VolumeQuestion,
-    timeoutMs: number,
-  ): Promise<PeerReply | undefined> => {
-    const signal = AbortSignal.timeout(timeoutMs)
-    const call = { type: 'volume', ...query } as const
-    const peer: Peer = { id: node.id, name: node.name }
-    const responses =
-      node.id === self.id
-        ? (deps.handleVolume?.(call, node.id, signal) ?? [])
-        : peers.volume(peer, query, signal)
-    for await (const response of responses) return response
-    return undefined
-  }
+  const { gateway } = deps
+  const callNode = createCallNode(deps)
 
   /** Queries every node that has volumes. Returns the volumes by node, without the nodes that do not respond. */
   const queryHomes = async (
