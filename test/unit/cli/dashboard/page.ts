@@ -177,6 +177,8 @@ const bundle = async (): Promise<string> => {
     jsxImportSource: 'preact',
     // These modules need a real browser, and are loaded only for a terminal and to apply a file.
     external: ['./cli/dashboard/pages/workloads/screen.ts', './cli/dashboard/apply/plan.ts'],
+    // An earlier page keeps polling. It must not get the responses that a later test provides for its own page.
+    banner: { js: 'const { fetch } = globalThis' },
     logLevel: 'warning',
   })
   return outputFiles[0]?.text ?? ''
