@@ -116,7 +116,8 @@ const MEANINGS: Readonly<Record<ErrorCode, Meaning>> = {
     try: "tutti volume backup VOLUME, which shows the command's output",
   },
   E_BACKUP_FAILED: {
-    means: 'restic is missing or has failed, or the backup target is unreachable or denies access.',
+    means:
+      'The program restic is missing or has failed, or the backup target is unreachable or denies access.',
     try: 'tutti backup-target ls',
   },
   E_RUNTIME_UNAVAILABLE: {

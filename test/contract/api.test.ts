@@ -100,6 +100,7 @@ reads('every read accepts a consistency level, and rejects an invalid one', asyn
     ['secrets', 'db'],
   ] as const)
     assert.is((await post(local, `/${kind}`, { name, create: true, data: { a: 'MQ==' } })).status, 200)
+  assert.is((await post(local, '/volumes', { name: 'data', node: 'ash' })).status, 200)
   const gets = ROUTES.filter(({ method }) => method === 'GET').map(({ path, status = 200 }) => ({
     path: `/tutti/v1${path}${path.includes('?') ? '&' : '?'}consistency=`,
     status,

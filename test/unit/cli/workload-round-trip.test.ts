@@ -42,6 +42,21 @@ pod:
       ports: [{ container: 9090, internal: true }, { container: 9443, hostAddress: 127.0.0.1 }]
       mounts:
         - { path: /data, volume: data, perSlot: true, subPath: "1.10", readOnly: true }
+        - { path: /media, volume: media, nfs: "10.0.0.5:/exports/media" }
+        - path: /db
+          volume: db
+          replicas: 2
+          maxDataLoss: 4m30s
+          copyEvery: 20s
+          backup:
+            schedule: hourly
+            timeZone: Europe/Berlin
+            target: offsite
+            keep: { last: 1, hourly: 2, daily: 3, weekly: 4, monthly: 5, yearly: 6 }
+            before: [dump, "1.10"]
+            after: [rm, "a b"]
+            container: full
+            pause: false
         - { path: /tmp, emptyDir: tmp, memory: 1500k, options: [noexec] }
         - { path: /log, hostPath: /var/log, create: directory, propagation: host-to-container }
         - { path: /etc/db, config: db, keys: { pass: 0600 }, mode: 0440, user: 10:20, optional: true }

@@ -39,6 +39,8 @@ test('only allow-listed modules copy files', () => {
     'cli/commands/setup/start-service.ts',
     // Copies the snapshot files.
     'node/recovery/log-backup.ts',
+    // Clones only files below a volume, and follows no symlink.
+    'node/volumes/files/capture/large-files.ts',
   ])
 })
 
