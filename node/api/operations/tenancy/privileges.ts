@@ -43,7 +43,7 @@ export const checkPrivileges = (caller: Caller, { action, workload, pod }: Subje
  * Includes earlier templates, because their pods may still restart and a failed update rolls back automatically,
  * without a caller to check.
  */
-const templatesOf = ({
+export const templatesOf = ({
   spec,
   past,
   versions = [],

@@ -6,6 +6,7 @@ import {
   findDeclaredVolumes,
   isSame,
   namespaceOf,
+  type PodTemplate,
   type State,
   type VolumePolicy,
   volumeNameOf,
@@ -20,7 +21,7 @@ import { checkCaller } from '../../requests/access.ts'
 import type { Caller } from '../../requests/request.ts'
 import { OPERATOR } from '../operation.ts'
 import { findScheduleProblem } from '../schedules/check-times.ts'
-import { checkPrivileges } from '../tenancy/privileges.ts'
+import { checkPrivileges, templatesOf } from '../tenancy/privileges.ts'
 
 type Change = {
   /** The volume's full name. For the volumes of all slots, that of slot 1. */
@@ -31,9 +32,15 @@ type Change = {
 
 const slotOf = (volume: string): number => Number(/\.(\d+)$/.exec(volume)?.[1] ?? 1)
 
-const mounts = ({ name, pod }: WorkloadSpec, volume: string): boolean =>
+const inFirstSlot = (volume: string): string => volume.replace(/\.\d+$/, '.1')
+
+/** Counts the volumes of all slots as one, as a declaration with `perSlot` does. */
+const mounts = (workload: string, pod: PodTemplate, volume: string): boolean =>
   pod.containers.some(({ mounts = [] }) =>
-    mounts.some(({ source }) => 'volume' in source && volumeNameOf(name, slotOf(volume), source) === volume),
+    mounts.some(
+      ({ source }) =>
+        'volume' in source && inFirstSlot(volumeNameOf(workload, 1, source)) === inFirstSlot(volume),
+    ),
   )
 
 /**
@@ -60,18 +67,29 @@ const hooksOf = (policy: VolumePolicy | undefined) => {
   return before === undefined && after === undefined ? null : [before ?? [], after ?? [], container ?? '']
 }
 
-/** A hook is a command in a running pod, so it requires what `tutti exec` into each of the volume's pods does. */
+/**
+ * A hook is a command in a running pod, so it requires what `tutti exec` into each of the volume's pods does. That
+ * includes earlier versions, because a rollback keeps the hooks. `applied` is the workload that declares them, if any.
+ */
 const checkHooks = (
   caller: Caller,
-  users: readonly WorkloadSpec[],
+  { workloads }: State,
   { volume, before, after }: Change,
+  applied?: WorkloadSpec,
 ): void => {
   if (hooksOf(after) === null || isSame(hooksOf(before), hooksOf(after))) return
   checkCaller(caller, `set the backup hooks of the volume ${volume}`, { ...OPERATOR, grant: 'exec' })
-  for (const { name, pod } of users)
-    checkPrivileges(caller, { action: `run backup hooks in ${name}`, workload: name, pod })
+  // Hooks run only in the volume's namespace.
+  const rows = [...workloads.values()].filter(({ spec }) => namespaceOf(spec.name) === namespaceOf(volume))
+  const check = (workload: string, pod: PodTemplate, title: string): void => {
+    if (mounts(workload, pod, volume))
+      checkPrivileges(caller, { action: `run backup hooks in ${title}`, workload, pod })
+  }
+  if (applied !== undefined) check(applied.name, applied.pod, applied.name)
+  for (const row of rows) for (const [pod, title] of templatesOf(row)) check(row.spec.name, pod, title)
   const container = after?.backup?.container
-  const own = users.filter(({ name }) => namespaceOf(name) === namespaceOf(volume))
+  const others = rows.map(({ spec }) => spec).filter(({ name }) => name !== applied?.name)
+  const own = [applied ?? [], others].flat().filter(({ name, pod }) => mounts(name, pod, volume))
   const names = own.flatMap(({ pod }) => pod.containers.map(({ name }) => name))
   if (container !== undefined && own.length > 0 && !names.includes(container))
     throw invalid({
@@ -97,16 +115,13 @@ const checkBackup = async (state: State, { volume, before, after }: Change): Pro
     })
 }
 
-const findUsers = ({ workloads }: State, volume: string): readonly WorkloadSpec[] =>
-  [...workloads.values()].map(({ spec }) => spec).filter(spec => mounts(spec, volume))
-
 /** Checks a policy that is written to the volume itself. Throws E_CONFLICT, E_FORBIDDEN or E_INVALID. */
 export const checkVolumePolicy = async (caller: Caller, state: State, change: Change): Promise<void> => {
   const { volume, before, after } = change
   if (isSame(before, after)) return
   const other = findDeclarations(state, volume).find(({ policy }) => !isSame(policy, after))
   if (other !== undefined) throw declaredElsewhere(volume, other.workload)
-  checkHooks(caller, findUsers(state, volume), change)
+  checkHooks(caller, state, change)
   await checkBackup(state, change)
 }
 
@@ -136,7 +151,7 @@ export const checkDeclaredPolicies = async (
         try: `remove it, and apply again: tutti volume set ${own.spec.name} --backup none --replicas 1`,
         facts: { volume: own.spec.name },
       })
-    checkHooks(caller, [spec, ...findUsers(state, volume).filter(({ name }) => name !== spec.name)], change)
+    checkHooks(caller, state, change, spec)
     await checkBackup(state, change)
   }
 }

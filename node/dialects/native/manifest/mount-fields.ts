@@ -115,6 +115,9 @@ const validateSource = (fields: Partial<Fields>, names = SOURCE_NAMES): string |
   const [source] = named
   if (source === undefined || named.length > 1)
     return `must have one of ${names.join(', ').replace(/, (\w+)$/, ' and $1')}, got ${named.join(' and ') || 'none'}`
+  const policy = POLICY_FIELDS.find(name => fields[name] !== undefined)
+  if (fields.nfs !== undefined && policy !== undefined)
+    return `has nfs and ${policy}, but only a volume on the disk of a node can have backups or standby copies`
   const stray = SOURCE_NAMES.filter(name => name !== source)
     .flatMap(name => SOURCES[name].map(option => [option, name] as const))
     .find(([option]) => fields[option] !== undefined)

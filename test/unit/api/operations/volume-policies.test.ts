@@ -219,4 +219,21 @@ test("a claim template's annotations set the policy of each slot's volume, and c
   assert.equal([policyOf('data-store.1'), policyOf('data-store.2')], [HOURLY, HOURLY])
 })
 
+test('hooks require the privileges of every pod that could run them', async () => {
+  const withExec = await cluster.tokenFor('operator', { grants: ['exec'] })
+  const hooks = { backup: { schedule: 'daily', before: 'sync' } }
+  const privileged = { security: { privileged: true } }
+  // A failed update would roll back to the privileged version, and keep the hooks.
+  await must(apply('former', {}, privileged))
+  await rejects(apply('former', hooks, {}, withExec), 403, /host-mounts/)
+  await must(apply('former', {}, {}, withExec))
+  await rejects(set('former', hooks, withExec), 403, /version 1 of former/)
+  await must(apply('second', { volume: 'slots-slots.2' }, privileged))
+  await rejects(apply('slots', { perSlot: true, ...hooks }, {}, withExec), 403, /host-mounts/)
+})
+
+test('an NFS mount with a policy is rejected by the name of the field', async () => {
+  await rejects(apply('export', { nfs: '127.0.0.1:/media', backup: 'daily' }), 400, /has nfs and backup/)
+})
+
 test.run()
