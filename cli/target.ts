@@ -158,6 +158,17 @@ export const checkNames = (
   })
 }
 
+/** Qualifies names with the namespace of the caller's token, as the API does. */
+export const qualifyNames = async (
+  names: readonly string[],
+  client: CommandContext['client'],
+): Promise<readonly string[]> => {
+  const { namespace } = names.every(name => name.includes('/')) ? { namespace: null } : await client.whoami()
+  return names.map(name =>
+    name.includes('/') ? name.replace(/^default\//, '') : inNamespace(namespace ?? DEFAULT_NAMESPACE, name),
+  )
+}
+
 /** A list source for the named items of a kind, or for all items if no names are given. */
 export const onlyNamed = <Item extends { readonly name: string }>(
   names: readonly string[],

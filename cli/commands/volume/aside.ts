@@ -2,6 +2,7 @@
 import type { SetAsideDataView } from '../../../node/dialects/native/schema/volumes.ts'
 import { argument } from '../../command.ts'
 import { type Column, listCommand } from '../../output/list.ts'
+import { qualifyNames } from '../../target.ts'
 
 const columns: readonly Column<SetAsideDataView>[] = [
   { title: 'VOLUME', cell: data => data.volume },
@@ -14,8 +15,10 @@ export const command = listCommand<SetAsideDataView>(
   argument('volume', 'show only the data of these volumes', 'any'),
   ['tutti volume aside', 'tutti volume aside data'],
   (names, { client }) => ({
-    fetch: async () =>
-      (await client.setAsideData()).filter(({ volume }) => names.length === 0 || names.includes(volume)),
+    async fetch() {
+      const [all, wanted] = await Promise.all([client.setAsideData(), qualifyNames(names, client)])
+      return all.filter(({ volume }) => wanted.length === 0 || wanted.includes(volume))
+    },
     name: data => data.label,
     columns,
     empty: 'no data is set aside',

@@ -3,6 +3,7 @@ import { notFound } from '../../../node/diagnostics/errors.ts'
 import { argument, type Command } from '../../command.ts'
 import { confirm, YES_OPTION } from '../../confirm.ts'
 import { DEPLOY_TIMEOUT_MS, report } from '../../output/report.ts'
+import { qualifyNames } from '../../target.ts'
 
 export const command: Command = {
   arguments: [
@@ -14,8 +15,9 @@ export const command: Command = {
   timeoutMs: DEPLOY_TIMEOUT_MS,
   async run(call, session) {
     const [name = '', label = ''] = call.args
+    const [volume] = await qualifyNames([name], session.client)
     const found = (await session.client.setAsideData()).filter(
-      data => data.volume === name && data.label === label,
+      data => data.volume === volume && data.label === label,
     )
     if (found.length === 0)
       throw notFound({ message: `volume ${name} has no set-aside data ${label}`, try: 'tutti volume aside' })

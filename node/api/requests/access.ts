@@ -77,9 +77,16 @@ export const withinNamespace = (params: Names, { caller }: ApiRequest, state: St
     : Object.fromEntries(
         Object.entries(params).map(([key, text]) => [
           key,
-          key === 'target' ? ownTarget(text, caller, state) : ownName(text, caller),
+          key === 'target'
+            ? ownTarget(text, caller, state)
+            : UNQUALIFIED.has(key)
+              ? text
+              : ownName(text, caller),
         ]),
       )
+
+/** Route parameters that name nothing within a namespace. */
+const UNQUALIFIED: ReadonlySet<string> = new Set(['node', 'label'])
 
 type Names = Readonly<Record<string, string>>
 

@@ -1,6 +1,7 @@
 /** Views of tokens, without their secrets, and of events. */
 import type { ClusterEvent, Token } from '../../../../scheduler/index.ts'
 import type { Gap } from '../../../api/gateway/watch.ts'
+import { isVolumeHiddenFrom } from '../../../api/operations/tenancy/mesos-volumes.ts'
 import { isoTime, type ViewInput } from '../../../api/operations/view-input.ts'
 import { isOwn } from '../../../api/requests/access.ts'
 import type { Caller } from '../../../peers/caller.ts'
@@ -39,11 +40,11 @@ const eventView = (event: ClusterEvent): EventView => ({
   text: event.text,
 })
 
-/** Workload and pod events belong to a namespace. A namespace-scoped caller sees only the events of that namespace. */
+/** Workload, pod and volume events belong to a namespace. A namespace-scoped caller sees only those of its own. */
 const isVisible = ({ subject }: ClusterEvent, caller: Caller): boolean => {
   if (caller.namespace === null) return true
-  const [, name] = /^(?:workload|pod)\/(.+)$/.exec(subject) ?? []
-  return name !== undefined && isOwn(name, caller)
+  const [, kind, name] = /^(workload|pod|volume)\/(.+)$/.exec(subject) ?? []
+  return name !== undefined && isOwn(name, caller) && !(kind === 'volume' && isVolumeHiddenFrom(caller, name))
 }
 
 /** A gap in the retained events is reported as an event, so that clients notice it. */
