@@ -48,6 +48,13 @@ export const readProject = (file: string, draft: Draft): ComposeProject => {
   }
   const needs = listLocalNeeds(project)
   if (needs.length > 0) throw needsFolder(needs)
+  // Without its object, the first pod would create the volume on a node's disk.
+  if (project.volumes[0] !== undefined)
+    throw new Failure('E_INVALID', {
+      message: `the volume ${project.volumes[0].name} has a driver or driver_opts; nothing was changed`,
+      why: 'the dashboard does not create such volumes',
+      try: command,
+    })
   // The CLI only warns. Here the values are probably in a `.env` file, and an empty password must not be deployed.
   if (project.missingVariables.length > 0)
     throw new Failure('E_INVALID', {
