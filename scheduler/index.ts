@@ -197,6 +197,7 @@ export {
   isNfsExport,
   isSharedStorage,
   optionsSecretOf,
+  pluginVolumeNameOf,
   redactOptions,
   workloadsWithVolume,
 } from './rules/workloads/shared-storage.ts'

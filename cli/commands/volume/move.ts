@@ -3,7 +3,7 @@
  * the files are copied.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { Failure } from '../../../node/diagnostics/errors.ts'
+import { Failure, hasCode } from '../../../node/diagnostics/errors.ts'
 import type { VolumeMoveView } from '../../../node/dialects/native/schema/volumes.ts'
 import { argument, type Command, type CommandContext, option } from '../../command.ts'
 import { escapeLine } from '../../output/escape.ts'
@@ -23,10 +23,10 @@ const PHASES = {
   switching: 'stopping the pods and copying the rest',
 }
 
-/** A node of an earlier version has no route for the progress. */
+/** A node of an earlier version has no route for the progress, and responds that the path does not allow GET. */
 const fetchMove = (name: string, { client }: CommandContext): Promise<VolumeMoveView | undefined> =>
   client.volumeMove(name).catch(async thrown => {
-    if (!(thrown instanceof Failure) || thrown.code !== 'E_NOT_FOUND') throw thrown
+    if (!hasCode(thrown, 'E_NOT_FOUND', 'E_USAGE')) throw thrown
     const volume = (await client.volumes()).find(each => each.name === name)
     return (
       volume && {

@@ -69,4 +69,9 @@ test('a volume that mounts a host directory does not move without --force', asyn
   assert.match((await move('birch').catch(thrown => thrown)).hint, '--force')
 })
 
+test('a tmpfs volume has no files to lose, and moves without --force as in released versions', async () => {
+  const { move } = start({ options: { options: { type: 'tmpfs', device: 'tmpfs' } } })
+  assert.is((await move('birch')).changed, true)
+})
+
 test.run()

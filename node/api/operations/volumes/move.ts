@@ -8,6 +8,7 @@ import {
   slotKey,
 } from '../../../../scheduler/index.ts'
 import { conflict, type Failure, invalid } from '../../../diagnostics/errors.ts'
+import { isOnlyMemory } from './drivers.ts'
 
 export type VolumeSpec = Extract<ObjectSpec, { readonly type: 'volume' }>
 
@@ -15,7 +16,8 @@ export type VolumeSpec = Extract<ObjectSpec, { readonly type: 'volume' }>
 export type PlannedMove = { readonly desired: VolumeSpec | null; readonly message: string }
 
 /**
- * With `isForced`, a volume whose node has left the cluster is moved without its files, and a volume with mount options may move. Throws E_CONFLICT or E_INVALID.
+ * With `isForced`, a volume whose node has left the cluster is moved without its files, and a volume with mount
+ * options may move. Throws E_CONFLICT or E_INVALID.
  */
 export const planMove = (
   state: State,
@@ -52,7 +54,8 @@ export const planMove = (
       why: `they are on node ${home.name}, which is ${home.state}`,
       try: 'wait for that node: tutti nodes',
     })
-  if (!isPlainVolume(spec) && !isForced)
+  const isInMemory = spec.driver === undefined && isOnlyMemory(spec.options ?? {})
+  if (!isPlainVolume(spec) && !isInMemory && !isForced)
     throw noFiles(name, {
       why: 'the volume has a driver or mount options, so its files are not in a directory that Tutti manages',
       try: `copy them yourself, then: tutti volume move --force ${name} ${to.name}`,
