@@ -16,8 +16,11 @@ type GateDeps = {
 export const withVolumeGate = (runtime: Runtime, { self, state, checkFiles }: GateDeps): Runtime => ({
   ...runtime,
   start(run) {
+    // The name of an NFS mount is no volume's, even if a volume has the same.
     const volumes = (run.mounts ?? []).flatMap(({ source }) =>
-      source.type === 'volume' ? (VOLUME_KIND.get(state(), source.name) ?? []) : [],
+      source.type === 'volume' && source.shared === undefined
+        ? (VOLUME_KIND.get(state(), source.name) ?? [])
+        : [],
     )
     if (volumes.every(({ status }) => status === undefined)) return runtime.start(run)
     const checkAll = async (): Promise<void> => {

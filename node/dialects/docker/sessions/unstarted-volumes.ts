@@ -37,6 +37,7 @@ export const volumeAt = (state: State, container: Container, path: string): Earl
   const volume = spec?.type === 'volume' ? spec : null
   if (
     name === null ||
+    'nfs' in mount.source ||
     mount.subPath !== undefined ||
     volume?.shared === true ||
     volume?.options !== undefined
