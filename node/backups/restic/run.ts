@@ -1,6 +1,7 @@
 /** Runs restic, 0.14 or newer. Secrets reach it through its environment and standard input, never as arguments. */
 import { execFile, type SpawnOptionsWithoutStdio, spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
+import { readFile, rm } from 'node:fs/promises'
 import { setPriority } from 'node:os'
 import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
@@ -16,6 +17,8 @@ export type ResticAccess = {
   readonly options: readonly string[]
   /** Strings that are removed from errors. */
   readonly secrets: readonly string[]
+  /** The file for the errors of ssh. restic forwards ssh's standard error, but often exits before it has read it. */
+  readonly sshLog?: string
 }
 
 export type RunOptions = {
@@ -65,6 +68,7 @@ export const runRestic = async (
   { cwd, signal, stdin, onMessage }: RunOptions,
   clock: Clock,
 ): Promise<Buffer> => {
+  if (access.sshLog !== undefined) await rm(access.sshLog, { force: true })
   signal?.throwIfAborted()
   const inherited = Object.entries(process.env).filter(([name]) => INHERITED.test(name))
   const env = { ...Object.fromEntries(inherited), RESTIC_PROGRESS_FPS: '2', ...access.env }
@@ -116,11 +120,16 @@ export const runRestic = async (
     if (exitCode === 0 && cancelKill === undefined) return Buffer.concat(chunks)
     if (signal?.reason?.name === 'TimeoutError') errors.unshift(NO_RESPONSE)
     else signal?.throwIfAborted()
-    throw classify(access.subject, errors, exitCode)
+    throw classify(access.subject, [...errors, ...(await readSshErrors(access))], exitCode)
   } finally {
     cancelKill?.()
     signal?.removeEventListener('abort', interrupt)
   }
+}
+
+const readSshErrors = async ({ sshLog }: ResticAccess): Promise<readonly string[]> => {
+  const text = sshLog === undefined ? '' : await readFile(sshLog, 'utf8').catch(() => '')
+  return text.match(/[^\r\n]+/g)?.slice(-ERROR_LINES_MAX) ?? []
 }
 
 /** With setpriv, restic is interrupted when the daemon dies. It never inherits the daemon's high priority. */

@@ -79,6 +79,7 @@ const prepareSftp = async (
     'IdentitiesOnly yes',
     'IdentityAgent none',
     'BatchMode yes',
+    'LogLevel ERROR',
     `HostKeyAlias ${SSH_ALIAS}`,
     `UserKnownHostsFile "${scratch}/known_hosts"`,
     'GlobalKnownHostsFile /dev/null',
@@ -95,9 +96,11 @@ const prepareSftp = async (
   }
   for (const [name, lines] of Object.entries(files))
     await writeFile(join(scratch, name), `${lines.join('\n')}\n`, { mode: 0o600 })
+  const sshLog = join(scratch, 'ssh.log')
   return {
     env: { RESTIC_REPOSITORY: `sftp:${SSH_ALIAS}:${address.path}/${path}` },
-    options: ['-o', `sftp.command=ssh -F '${scratch}/config' ${SSH_ALIAS} -s sftp`],
+    options: ['-o', `sftp.command=ssh -F '${scratch}/config' -E '${sshLog}' ${SSH_ALIAS} -s sftp`],
     secrets: [],
+    sshLog,
   }
 }

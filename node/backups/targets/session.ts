@@ -58,6 +58,7 @@ export const openSession = async (deps: SessionDeps, options: SessionOptions): P
     throw thrown
   })
   const access = {
+    ...connection,
     subject,
     env: {
       ...connection.env,

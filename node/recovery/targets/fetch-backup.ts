@@ -41,8 +41,10 @@ export const fetchBackup = async ({
   await readResticVersion()
   const scratch = await mkdtemp(join(tmpdir(), 'tutti-restore-'))
   try {
-    const { env, options, secrets } = await prepareBackend(settings, STATE_PATH, scratch)
+    const backend = await prepareBackend(settings, STATE_PATH, scratch)
+    const { env, options, secrets } = backend
     const access = {
+      ...backend,
       subject: `the repository ${settings.url}/${STATE_PATH}`,
       env: { ...env, RESTIC_PASSWORD: recoveryKey },
       options: [...options, '--no-lock', '--no-cache'],
