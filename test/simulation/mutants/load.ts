@@ -7,9 +7,11 @@ import { registerHooks } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import type { Mutant } from './mutant.ts'
 
+type Patch = Pick<Mutant, 'name' | 'file' | 'find' | 'replace'>
+
 const ROOT = new URL('../../../', import.meta.url)
 
-export const loadWithMutant = (mutant: Mutant): void => {
+export const loadWithMutant = (mutant: Patch): void => {
   const target = new URL(mutant.file, ROOT).href
   const source = applyMutant(mutant, readFileSync(fileURLToPath(target), 'utf8'))
   registerHooks({
@@ -19,7 +21,7 @@ export const loadWithMutant = (mutant: Mutant): void => {
 }
 
 /** Returns the mutated source. Throws unless the mutant's pattern occurs exactly once. */
-export const applyMutant = (mutant: Mutant, text: string): string => {
+export const applyMutant = (mutant: Patch, text: string): string => {
   const parts = text.split(mutant.find)
   if (parts.length !== 2)
     throw new Error(

@@ -11,6 +11,7 @@ import { createFakeRuntime } from '../../../node/runtime/fake/fake.ts'
 import { type BehaviorOf, FakeHost } from '../../../node/runtime/fake/host.ts'
 import type { MemoryNetwork } from '../../../node/transport/memory/memory.ts'
 import type { Channel, Transport } from '../../../node/transport/transport.ts'
+import type { VolumeService } from '../../../node/volumes/service.ts'
 import { type Cluster, type NodeId, type NodeRegistration, PROTOCOL } from '../../../scheduler/index.ts'
 import type { Prng } from '../../harness/prng.ts'
 import { virtualKeys } from '../../harness/virtual-keys.ts'
@@ -151,11 +152,11 @@ export class Machine {
     this.#tap(transport)
     const runtime = createFakeRuntime(this.host, { cluster: cluster.id, node: this.id })
     let discovery: Discovery | null = null
-    let stopMoves = (): void => undefined
+    let volumes: VolumeService | null = null
     let stopImageGc = (): void => undefined
     const kill = () => {
       discovery?.stop()
-      stopMoves()
+      volumes?.stop()
       stopImageGc()
       transport.kill()
       void runtime.close()
@@ -180,6 +181,7 @@ export class Machine {
       runtime,
       prober: virtualProber(this.host, this.#machineClock),
       guard: this.#guard,
+      checkVolumeFiles: async name => volumes?.checkFiles(name),
       keys: virtualKeys(this.id, () => ownRng.random()),
       knownPeers: this.#knownPeers,
       rememberPeers: peers => {
@@ -198,7 +200,7 @@ export class Machine {
         if (this.#parts.features.hasVolumeMoves) {
           const { clock, id: self } = this
           const { consensus } = node
-          stopMoves = serveVolumes({ self, runtime, consensus, transport, clock, log }, this.volumeDisk).stop
+          volumes = serveVolumes({ self, runtime, consensus, transport, clock, log }, this.volumeDisk)
         }
         watcher.assembled(this, program)
       },
