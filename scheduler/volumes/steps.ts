@@ -1,4 +1,4 @@
-/** The leader's decisions about volumes with a policy: standbys, automatic failover and alerts, as log commands. */
+/** The leader's decisions about volumes, as log commands: standbys, failover, stranded moves and alerts. */
 import type { NodeId } from '../model/node.ts'
 import { isSame } from '../primitives/canonical.ts'
 import { shortened } from '../primitives/phrases.ts'
@@ -9,6 +9,9 @@ import { isFormerOwner, managedVolumes, volumeRefOf, volumeStatusOf } from '../r
 import type { State } from '../state/state.ts'
 import type { VolumeCommand } from '../state/volume-commands.ts'
 import { chooseStandbys } from './standbys.ts'
+
+/** How long stopped pods wait for the dead target of a move. It outlasts the restart of a daemon. */
+const TARGET_DEAD_MS_MAX = 60_000
 
 type Moment = { readonly nowMs: number; readonly nextTime: NextBackupTime }
 
@@ -46,7 +49,21 @@ export const planVolumes = (state: State, { nowMs, nextTime }: Moment): readonly
     if (alerts.isStale !== wasStale || alerts.isOverdue !== (backup?.isOverdue ?? false))
       commands.push({ type: 'volume/Alert', name: row.spec.name, createdIndex: row.createdIndex, ...alerts })
   }
-  return commands
+  return [...commands, ...planCancellations(state, nowMs)]
+}
+
+/** Cancels the moves whose target is gone. The volume's node still has all files, so its pods can resume there. */
+const planCancellations = (state: State, nowMs: number): readonly VolumeCommand[] => {
+  const stranded = managedVolumes(state).filter(({ spec, status }) => {
+    if (status?.move === undefined || state.nodes.get(spec.node!)?.state !== 'alive') return false
+    const target = state.nodes.get(status.move.to)
+    if (target === undefined || target.state === 'left') return true
+    const isOverdue = target.state === 'dead' && nowMs - target.stateChangedAtMs > TARGET_DEAD_MS_MAX
+    return isOverdue && spec.movingTo !== undefined
+  })
+  return [...Map.groupBy(stranded, ({ spec, status }) => `${spec.node} ${status?.move?.id}`).values()].map(
+    rows => ({ type: 'volume/Move', volumes: rows.map(volumeRefOf), to: null }),
+  )
 }
 
 const planFailover = (state: State, group: VolumeGroup, nowMs: number): VolumeCommand | null => {

@@ -47,6 +47,18 @@ test('a report of a cancelled move does not advance the next one, and a promotio
   assert.equal([world.row().spec.movingTo, world.status().move], [undefined, undefined])
 })
 
+test('a move is cancelled if its target is lost, so that the pod resumes on the intact files', () => {
+  for (const hasLeft of [false, true]) {
+    const world = VolumeWorld.of(null)
+    world.ok({ type: 'volume/Move', volumes: world.refs(), to: id('birch') })
+    world.ok(reportOf(world, 'ready')).settle().verdict('birch', 'dead').wait(30_000)
+    assert.equal(world.control().settle().writers(), [], 'the target may be restarting')
+    if (hasLeft) world.ok({ type: 'node/Leave', id: id('birch') })
+    else world.wait(120_000)
+    assert.equal([world.control().settle().writers(), world.status().move], [['ash'], undefined])
+  }
+})
+
 test('an evacuation moves a group to its standby, and redirects moves to the evacuated node', () => {
   const world = VolumeWorld.of(AUTOMATIC, ['ash', 'birch']).join('cedar').join('dogwood')
   world
