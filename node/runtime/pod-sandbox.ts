@@ -126,6 +126,10 @@ export type VolumeDirectories = {
    * Throws E_CONFLICT if a container runs with the volume, or if the side `previous.label` already has files.
    */
   activate(name: string, label: string, previous: { readonly label: string }): Promise<void>
+  /** Makes the files of a side durable. */
+  flushSide(name: string, label: string): Promise<void>
+  /** Atomic and durable. Throws if the side `to` has files. */
+  renameSide(name: string, label: string, to: string): Promise<void>
   /** Idempotent. After a crash, the side is either complete or absent. */
   removeSide(name: string, label: string): Promise<void>
 }

@@ -101,6 +101,13 @@ export const createVolumeDirectories = (deps: DirectoryDeps): VolumeDirectories 
       return sides
     },
     activate: (name, label, previous) => withLock(name, () => activate(name, label, previous.label)),
+    flushSide: async (name, label) => void (await run('sync', ['-f', await pathOf(name, label)])),
+    renameSide: (name, label, to) =>
+      withLock(name, async () => {
+        const path = await pathOf(name, to)
+        await rename(await pathOf(name, label), path)
+        await syncDirectories(path)
+      }),
     async removeSide(name, label) {
       const trash = join(await findRoot(), TRASH)
       await withLock(name, async () => {

@@ -8,6 +8,7 @@ import { Readable } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { extract, type Headers, pack } from 'tar-fs'
 import { Failure, messageOf } from '../../diagnostics/errors.ts'
+import { readFolder } from '../host/container-folders.ts'
 import { volumeFolder } from '../host/pod-directories.ts'
 import { createVolumeDirectories } from '../host/volume-directories.ts'
 import type { VolumeStore, VolumeUsers } from '../pod-sandbox.ts'
@@ -41,10 +42,10 @@ export const createVolumeStore = (
   return {
     directories: createVolumeDirectories({ findRoot: async () => join(top, SIDES), live, listUsers }),
     async list({ isQuick } = { isQuick: false }) {
-      const names = await readdir(top).catch(() => [])
+      const names = await readFolder(top)
       for (const name of names)
         if (name.startsWith(OLD)) await recover(decodeURIComponent(name.slice(OLD.length)))
-      const folders = (await readdir(top).catch(() => [])).filter(name => !name.startsWith('.'))
+      const folders = (await readFolder(top)).filter(name => !name.startsWith('.'))
       return Promise.all(
         folders.map(async folder => ({
           name: decodeURIComponent(folder),

@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert'
 import { type Clock, systemClock } from '../../../node/async/clock.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
 import { createProcessRuntime } from '../../../node/runtime/process/process.ts'
+import { createVolumeStore } from '../../../node/runtime/process/volumes.ts'
 import { withLiveFile } from '../../../node/volumes/files/capture/large-files.ts'
 import { preparePause } from '../../../node/volumes/files/capture/pause.ts'
 import { ATTR, MKFS_XFS, PYTHON_3, RSYNC } from '../../harness/prerequisites/catalog.ts'
@@ -242,6 +243,20 @@ test('activation swaps directories, can be repeated after a crash, and never ove
   await activate('aside-2')
   assert.equal(await contents(), ['3\n', 'aside-1 1\n', 'aside-2 2\n'])
   assert.is((await failureFrom(files.side('data', '../data'))).code, 'E_INVALID')
+  await files.renameSide('data', 'aside-2', 'aside-3')
+  await files.renameSide('data', 'aside-3', 'aside-1').then(
+    () => assert.unreachable('files were replaced'),
+    thrown => assert.is(thrown.code, 'ENOTEMPTY'),
+  )
+  assert.equal(await contents(), ['3\n', 'aside-1 1\n', 'aside-3 2\n'])
+})
+
+test('volumes that cannot be listed do not pass for missing, which would make them disposable', async () => {
+  const directory = makeDirectory()
+  const store = createVolumeStore(directory)
+  assert.equal(await store.list(), [])
+  sh(directory, 'ln -s volumes volumes')
+  assert.is(await store.list().catch(thrown => thrown.code), 'E_RUNTIME_UNAVAILABLE')
 })
 
 test('a capture pauses a host command unnoticed, and the next command sees activated files', async () => {

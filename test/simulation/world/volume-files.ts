@@ -89,6 +89,12 @@ export const createFakeFiles = ({ disk, clock, authorize, call, killed }: FakeFi
       sides.delete(`${name} ${label}`)
       await step()
     },
+    flushSide: () => step(),
+    async renameSide(name, label, to) {
+      await step()
+      sides.set(`${name} ${to}`, sides.get(`${name} ${label}`) as Uint8Array)
+      sides.delete(`${name} ${label}`)
+    },
     async removeSide(name, label) {
       await step()
       sides.delete(`${name} ${label}`)
