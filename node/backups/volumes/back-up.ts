@@ -6,8 +6,10 @@ import { basename, dirname } from 'node:path'
 import {
   type BackupRepository,
   type BackupStatus,
+  isSame,
   VOLUME_KIND,
   type VolumeObject,
+  volumeRefOf,
 } from '../../../scheduler/index.ts'
 import { conflict, Failure, failureOf, messageOf } from '../../diagnostics/errors.ts'
 import type { Capture } from '../../volumes/files/volume-files.ts'
@@ -78,6 +80,16 @@ export const backUp = async (
   return [...uploads.values()].map(({ backup }) => backup)
 }
 
+/** Throws if the volume's files were replaced since `row` was read, because a capture may then have either or none. */
+const checkLineage = ({ consensus }: JobDeps, row: VolumeObject): void => {
+  const current = VOLUME_KIND.get(consensus.state(), row.spec.name)
+  if (current === undefined || !isSame(volumeRefOf(current), volumeRefOf(row)))
+    throw conflict({
+      message: `the files of volume ${row.spec.name} were replaced during the backup`,
+      try: `tutti volume backup ${row.spec.name}`,
+    })
+}
+
 /** Returns the failure of an `after` hook, if there was one. */
 const withCapture = async (
   { deps, order: { names }, report }: Job,
@@ -95,6 +107,7 @@ const withCapture = async (
   try {
     // After a failover, this node's files have diverged, and must not become the newest backup.
     await deps.checkSource(names)
+    for (const row of rows) checkLineage(deps, row)
     await act(capture)
     return afterFailure
   } finally {

@@ -87,6 +87,13 @@ export const findLatestOfLost = async (
 ): Promise<readonly Backup[]> => {
   if (!isLost(state, query.name)) return []
   const backup = await findBackup(service, state, { ...query, id: null })
+  const row = VOLUME_KIND.get(state, query.name)
+  if (row?.status?.backup?.last === undefined && backup.atMs < (row?.createdAtMs ?? 0))
+    throw conflict({
+      message: `volume ${query.name} has no backup of its own`,
+      why: `backup ${shortIdOf(backup)} is of an earlier volume with that name`,
+      try: `to use it anyway: tutti volume restore ${query.name} ${shortIdOf(backup)}`,
+    })
   const backups = [backup]
   for (const name of backup.group.filter(each => isLost(state, each))) {
     const other = await findBackup(service, state, { ...query, name, id: null })

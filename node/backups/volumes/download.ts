@@ -61,6 +61,8 @@ export const download = async (deps: JobDeps, job: Download): Promise<void> => {
       try: `restore another one: tutti volume backups ${from.volume}`,
     })
   await rename(join(partial, root.name), await files.side(name, label))
+  // restic flushes nothing, and a committed restore is activated even after a power failure.
+  await files.flushSide(name, label)
   await files.removeSide(name, partialLabelOf(label))
 }
 

@@ -14,7 +14,7 @@ export type JobDeps = {
   readonly runtime: Pick<Runtime, 'exec'>
   readonly targets: Pick<Targets, 'find' | 'openForReading' | 'openForWriting' | 'openForChanging'>
   /** Throws if this node cannot reach the files of its volumes. */
-  files(): Promise<Pick<VolumeFiles, 'capture' | 'discardCaptures' | 'side' | 'removeSide'>>
+  files(): Promise<Pick<VolumeFiles, 'capture' | 'discardCaptures' | 'side' | 'flushSide' | 'removeSide'>>
   /** Throws unless this node has the current files of the volumes, by a linearizable read. */
   checkSource(names: readonly string[]): Promise<unknown>
   readonly journal: Journal

@@ -7,13 +7,15 @@ import {
   managedVolumes,
   type NodeId,
   type State,
-  type VolumeStatus,
+  type VolumeObject,
 } from '../../../scheduler/index.ts'
 import { nextTime } from '../../schedules/cron.ts'
 import { groupOf } from './group.ts'
 
 const RETRY_MS_MIN = 60_000
 const RETRY_MS_MAX = 3_600_000
+/** The tolerated skew between the clocks of two nodes. */
+const AHEAD_MS_MAX = 3_600_000
 
 /**
  * Returns the time of the next attempt, or null if the schedule has no more times. After a failure, the delay equals the
@@ -36,10 +38,14 @@ export const nextAttemptMs = (
 /** The outcome of a volume's last attempt on this node. It applies even if the cluster could not record it. */
 export type Attempt = { readonly atMs: number; readonly isFailed: boolean }
 
-const timesOf = (status: VolumeStatus['backup'], createdAtMs: number, attempt: Attempt | undefined) => ({
-  sinceMs: status?.sinceMs ?? createdAtMs,
-  lastMs: Math.max(status?.last?.atMs ?? 0, attempt?.isFailed === false ? attempt.atMs : 0),
-  failedAtMs: Math.max(status?.failure?.atMs ?? 0, attempt?.isFailed === true ? attempt.atMs : 0),
+/** Ignores the times of a clock that was far ahead. They would suspend the schedule, without an alert. */
+const latestOf = (nowMs: number, ...times: readonly (number | false | undefined)[]): number =>
+  Math.max(0, ...times.map(atMs => (atMs && atMs <= nowMs + AHEAD_MS_MAX ? atMs : 0)))
+
+const timesOf = ({ status, createdAtMs = 0 }: VolumeObject, attempt: Attempt | undefined, nowMs: number) => ({
+  sinceMs: status?.backup?.sinceMs ?? createdAtMs,
+  lastMs: latestOf(nowMs, status?.backup?.last?.atMs, attempt?.isFailed === false && attempt.atMs),
+  failedAtMs: latestOf(nowMs, status?.backup?.failure?.atMs, attempt?.isFailed === true && attempt.atMs),
 })
 
 /** Lists the groups of this node's volumes that are due, the most overdue first, and the next time that one will be. */
@@ -52,11 +58,12 @@ export const findDueGroups = (
   }: { readonly self: NodeId; readonly nowMs: number; readonly attempts: ReadonlyMap<string, Attempt> },
 ): { readonly groups: readonly (readonly string[])[]; readonly nextMs: number } => {
   const times = managedVolumes(state)
-    .flatMap(({ spec, status, createdAtMs = 0 }) => {
+    .flatMap(row => {
+      const { spec, status } = row
       const policy = spec.policy?.backup
       const isChanging = spec.movingTo !== undefined || status?.pending !== undefined
       if (policy === undefined || spec.node !== self || isChanging) return []
-      const atMs = nextAttemptMs(policy, timesOf(status?.backup, createdAtMs, attempts.get(spec.name)))
+      const atMs = nextAttemptMs(policy, timesOf(row, attempts.get(spec.name), nowMs))
       return atMs === null ? [] : [{ name: spec.name, atMs }]
     })
     .sort((a, b) => a.atMs - b.atMs)

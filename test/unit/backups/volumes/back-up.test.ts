@@ -1,11 +1,14 @@
 /** The steps of a backup, their order, and what each failure leaves. */
+import { mkdirSync } from 'node:fs'
+import { join } from 'node:path'
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { backUp } from '../../../../node/backups/volumes/back-up.ts'
 import { openJournal } from '../../../../node/backups/volumes/journal.ts'
-import { cleanUpRestore } from '../../../../node/backups/volumes/restore.ts'
+import { cleanUpRestore, restore } from '../../../../node/backups/volumes/restore.ts'
 import { buildForgetArguments } from '../../../../node/backups/volumes/retention.ts'
 import { createVolumeBackups } from '../../../../node/backups/volumes/service.ts'
+import type { Backup } from '../../../../node/backups/volumes/volume-backups.ts'
 import { conflict, Failure } from '../../../../node/diagnostics/errors.ts'
 import { VOLUME_KIND, volumeRefOf } from '../../../../scheduler/index.ts'
 import { until } from '../../../harness/run-command.ts'
@@ -91,6 +94,20 @@ test('a node that lost the volume during the capture uploads nothing', () =>
     assert.equal(scripted.calls, ['open data', 'capture data', 'recheck', 'release'])
   }))
 
+test('a capture that overlaps a restore in place is not uploaded', () => {
+  const world = startWorld()
+  return withJobs(world, async scripted => {
+    const { deps, calls } = scripted
+    const checkSource = async (): Promise<void> => {
+      const volumes = [volumeRefOf(VOLUME_KIND.get(world.state, 'data')!)]
+      if (calls.includes('capture data'))
+        world.ok({ type: 'volume/Restore', id: 'r1', node: deps.self, volumes })
+    }
+    assert.is((await run({ ...scripted, deps: { ...deps, checkSource } }))?.code, 'E_CONFLICT')
+    assert.equal(calls, ['open data', 'capture data', 'release'])
+  })
+})
+
 test('a failed upload removes no backup, and does not stop the rest of its group', () => {
   const world = startWorld()
   return withJobs(world, async scripted => {
@@ -152,6 +169,24 @@ test('the files of a restore are kept while it may still be committed or activat
     assert.equal(calls, [])
     await cleanUpRestore(deps, 'r0', cleanup)
     assert.equal(calls, ['remove data restore-r0-partial', 'remove data restore-r0'])
+  })
+})
+
+test('a restore is committed only when its files would survive a power failure', () => {
+  const world = startWorld()
+  return withJobs(world, async ({ deps, faults, directory }) => {
+    mkdirSync(join(directory, 'restore-id0-partial', 'root'), { recursive: true })
+    faults.set('flush data restore-id0', new Failure('E_DISK_FAILED', 'the flush has failed'))
+    const from = { volume: 'data', snapshot: 'a', bytes: 0, location: { target: 'default' } } as Backup
+    const order = {
+      volumes: [{ name: 'data', from }],
+      isInPlace: true,
+      isForced: false,
+      signal: deps.stopped,
+    }
+    const submit = () => Promise.reject(new Failure('E_CONFLICT', 'the restore was submitted'))
+    const restoring = restore({ ...deps, consensus: { ...deps.consensus, submit } }, order, () => undefined)
+    assert.is(await restoring.catch(thrown => thrown.message), 'the flush has failed')
   })
 })
 

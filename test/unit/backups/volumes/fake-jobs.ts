@@ -1,5 +1,5 @@
 /** Backups of volumes on the real state machine, with scripted files, hooks and restic. `calls` records their order. */
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { systemClock } from '../../../../node/async/clock.ts'
@@ -87,7 +87,11 @@ export const withJobs = async (world: World, act: (scripted: Scripted) => Promis
         return { asOfMs: 5_000, pausedMs: 1, pathOf: () => directory, release: () => call('release') }
       },
       discardCaptures: name => call(`discard ${name}`),
-      side: async () => directory,
+      async side(_name, label) {
+        mkdirSync(join(directory, label), { recursive: true })
+        return join(directory, label)
+      },
+      flushSide: (name, label) => call(`flush ${name} ${label}`),
       removeSide: (name, label) => call(`remove ${name} ${label}`),
     }),
     checkSource: () => (calls.some(text => text.startsWith('capture')) ? call('recheck') : Promise.resolve()),

@@ -37,6 +37,18 @@ test('after downtime, the owner makes one backup of the group for all missed tim
   assert.equal(findDueGroups(state, due), { groups: [], nextMs: LATER_MS + 15 * HOUR_MS })
 })
 
+test('a backup that a wrong clock has dated in the future does not suspend the schedule', () => {
+  const world = startWorld()
+  const { createdIndex, spec } = VOLUME_KIND.get(world.state, 'data')!
+  const atMs = LATER_MS + 1_000 * HOUR_MS
+  const last = { id: '11111111', atMs, bytes: 1, addedBytes: 1 }
+  world.ok({ type: 'volume/BackedUp', name: 'data', createdIndex, node: spec.node!, last })
+  const attempts = new Map([['wal', { atMs, isFailed: true }]])
+  assert.equal(findDueGroups(world.state, { self: spec.node!, nowMs: LATER_MS, attempts }).groups, [
+    ['data', 'wal'],
+  ])
+})
+
 const backupOf = (volume: string, atMs: number): Backup => ({
   volume,
   snapshot: String(atMs).repeat(64),
@@ -86,12 +98,19 @@ test('a restore falls back to an older backup only if the user names it', async 
 test('a restored cluster restores only lost volumes, and never mixes the times of a group', async () => {
   const { state } = startWorld()
   const restored: State = { ...state, nodes: new Map() }
+  const atMs = LATER_MS
   const choose = (from: State, walAtMs: number): Promise<string> =>
-    outcomeOf(findLatestOfLost(listing([backupOf('data', 2), backupOf('wal', walAtMs)]), from, QUERY))
-  assert.is(await choose(state, 2), '')
-  assert.is(await choose(restored, 2), 'data@2 wal@2')
-  assert.is(await choose(restored, 1), 'E_CONFLICT')
-  assert.is(await choose(restored, 3), 'data@2')
+    outcomeOf(findLatestOfLost(listing([backupOf('data', atMs), backupOf('wal', walAtMs)]), from, QUERY))
+  assert.is(await choose(state, atMs), '')
+  assert.is(await choose(restored, atMs), `data@${atMs} wal@${atMs}`)
+  assert.is(await choose(restored, atMs - 1), 'E_CONFLICT')
+  assert.is(await choose(restored, atMs + 1), `data@${atMs}`)
+})
+
+test('a restored cluster does not fill a volume from the backup of an earlier one with that name', async () => {
+  const restored: State = { ...startWorld().state, nodes: new Map() }
+  const backups = listing([backupOf('data', 2), backupOf('wal', 2)])
+  assert.is(await outcomeOf(findLatestOfLost(backups, restored, QUERY)), 'E_CONFLICT')
 })
 
 test.run()
