@@ -5,6 +5,7 @@
 import { type NodeId, type State, VOLUME_KIND } from '../../scheduler/index.ts'
 import { Failure, failureOf } from '../diagnostics/errors.ts'
 import type { Runtime } from '../runtime/runtime.ts'
+import { isGuarded } from './guard.ts'
 
 type GateDeps = {
   readonly self: NodeId
@@ -24,12 +25,13 @@ export const withVolumeGate = (runtime: Runtime, { self, state, checkFiles }: Ga
     )
     if (volumes.every(({ status }) => status === undefined)) return runtime.start(run)
     const checkAll = async (): Promise<void> => {
-      for (const { spec, status } of volumes) {
+      for (const row of volumes) {
+        const { spec, status } = row
         if (status === undefined || spec.node === null) continue
         if (spec.node !== self) throw new Error(`volume ${spec.name} is on another node now`)
         if (status.pending !== undefined)
           throw new Error(`the files of volume ${spec.name} are being replaced`)
-        if (status.standbys.some(({ copy }) => copy !== undefined)) await checkFiles(spec.name)
+        if (isGuarded(row)) await checkFiles(spec.name)
       }
     }
     return checkAll().then(

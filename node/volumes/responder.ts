@@ -12,6 +12,7 @@ import type { VolumeHandler } from '../peers/volume-handler.ts'
 import type { ReplicationQuestion } from '../peers/volume-message.ts'
 import type { VolumeStore } from '../runtime/pod-sandbox.ts'
 import type { Copies } from './copies.ts'
+import { isGuarded } from './guard.ts'
 
 const BARRIER_TIMEOUT_MS = 10_000
 
@@ -56,9 +57,9 @@ export const createVolumeHandler = (deps: VolumesHereDeps): VolumeHandler => {
     if (volume?.node !== self || volume.movingTo !== from)
       throw refuse(name, 'it is not moving to the requesting node')
     if (userOnNode(deps.state(), name, self) !== null) throw refuse(name, 'a pod still uses it')
-    const { pending, standbys = [] } = VOLUME_KIND.get(deps.state(), name)?.status ?? {}
-    if (pending !== undefined) throw refuse(name, 'its files are being replaced')
-    if (standbys.some(({ copy }) => copy !== undefined)) await deps.checkFiles(name)
+    const row = VOLUME_KIND.get(deps.state(), name)!
+    if (row.status?.pending !== undefined) throw refuse(name, 'its files are being replaced')
+    if (isGuarded(row)) await deps.checkFiles(name)
     // A volume that no pod has written to may have no files yet.
     await store.create(name)
     const hash = createHash('sha256')

@@ -18,6 +18,7 @@ import type { PeerApi } from '../../peers/peer-api.ts'
 import type { VolumeStore } from '../../runtime/pod-sandbox.ts'
 import type { Copies } from '../copies.ts'
 import type { VolumeFiles } from '../files/volume-files.ts'
+import { isGuarded } from '../guard.ts'
 import type { VolumeLocks } from '../locks.ts'
 import type { Ledger, LedgerFile } from './ledger.ts'
 
@@ -53,6 +54,7 @@ export type KnownVolume = VolumeStatus & {
   /** False if the engine mounts something else in place of a directory, so that only the engine can read the files. */
   readonly isDirectory: boolean
   readonly hasBackups: boolean
+  readonly isGuarded: boolean
 }
 
 const TIMEOUT_MS = 10_000
@@ -69,6 +71,7 @@ export const findVolume = (state: State, name: string): KnownVolume | null => {
     movingTo: spec.movingTo ?? null,
     isDirectory: isPlainVolume(spec),
     hasBackups: spec.policy?.backup !== undefined,
+    isGuarded: isGuarded(object),
   }
 }
 

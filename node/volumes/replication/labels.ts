@@ -26,6 +26,8 @@ export const buildCopyId = (label: string, asOfMs: number): string => `${label}.
 
 export const labelOfCopy = (id: string): string => id.split('.')[0] ?? id
 
+export const timeOfCopy = (id: string): number => Number(id.slice(id.indexOf('.') + 1))
+
 /** Returns a free label such as `aside-20260314T091500Z`. */
 export const chooseAsideLabel = (atMs: number, taken: ReadonlySet<string>): string => {
   for (let ms = atMs; ; ms += 1_000) {

@@ -2,7 +2,7 @@
  * The ledger: what this node durably knows about its directories of each volume. The replicated state says what should be
  * on this disk. The ledger says what is, so that a step can resume after a crash.
  */
-import type { Command } from '../../../scheduler/index.ts'
+import type { Command, NodeId } from '../../../scheduler/index.ts'
 import { checksummedJson, parseChecksummedJson } from '../../files/atomic-write.ts'
 
 const FORMAT = 1
@@ -18,15 +18,17 @@ export type Entry = {
   /** The volume's epoch that the live files belong to. Absent means 0. */
   readonly epoch?: number
   /** The id of the live directory when it last had files. Null if it never had any. */
-  readonly directory?: string | null
+  readonly directory?: string | null | undefined
   /** The id of the complete copy in each side, by label. A side that is being written has none. */
   readonly copies?: Readonly<Record<string, string>>
   /** The label of the side that was completed last. */
   readonly newest?: string
+  /** The node and the volume's epoch that the newest copy is from. */
+  readonly origin?: { readonly node: NodeId; readonly epoch: number }
   /** A report of a copy that may or may not be committed. */
   readonly unconfirmed?: Command | null
   /** The last promotion or restore whose side was verified. It is recorded before the files are swapped. */
-  readonly activation?: string
+  readonly activation?: string | undefined
 }
 
 type Identity = { readonly name: string; readonly createdIndex: number }

@@ -17,7 +17,14 @@ import {
   reportOn,
   requireFiles,
 } from './context.ts'
-import { BLANK_LABEL, chooseAsideLabel, DISCARD_LABEL, labelOfCopy } from './labels.ts'
+import {
+  BLANK_LABEL,
+  chooseAsideLabel,
+  DISCARD_LABEL,
+  isCopyLabel,
+  labelOfCopy,
+  timeOfCopy,
+} from './labels.ts'
 
 export const listLabels = async (files: VolumeFiles, name: string): Promise<ReadonlySet<string>> =>
   new Set((await files.sides()).filter(side => side.name === name).map(({ label }) => label))
@@ -67,42 +74,79 @@ export const adoptLive = async (context: Context, volume: KnownVolume): Promise<
 const labelOf = (pending: PendingActivation): string =>
   pending.type === 'promote' ? labelOfCopy(pending.copyId) : `restore-${pending.id}`
 
-/** Throws unless the side is the one that the log names. It is recorded, because activation removes the side. */
-const verifySide = async (
-  context: Context,
-  volume: KnownVolume,
-  pending: PendingActivation,
-): Promise<void> => {
-  const label = labelOf(pending)
-  const activation = `${label} ${volume.epoch}`
-  const entry = context.ledger.entryOf(volume)
-  if (entry.activation !== activation) {
-    const isPresent = (await listLabels(await requireFiles(context), volume.name)).has(label)
-    if (!isPresent || (pending.type === 'promote' && entry.copies?.[label] !== pending.copyId))
-      throw conflict({
-        message: `the new files of volume ${volume.name} cannot be activated`,
-        why: 'they are no longer on the disk of this node',
-      })
-  }
-  await context.ledger.update(volume, { activation, copies: {} })
+type Activating = KnownVolume & { readonly pending: PendingActivation }
+
+const activationOf = ({ pending, epoch }: Activating): string =>
+  `${pending.type === 'promote' ? pending.copyId : labelOf(pending)} ${epoch}`
+
+/**
+ * A cluster that was restored from a backup names a copy that the standby has since replaced. The newest copy then
+ * takes its place, if the whole group has it.
+ */
+const withAvailableCopy = (
+  { ledger }: Context,
+  volume: Activating,
+  group: readonly Activating[],
+): Activating => {
+  const { pending, epoch } = volume
+  if (pending.type !== 'promote') return volume
+  const { activation, copies = {}, newest = '' } = ledger.entryOf(volume)
+  const isComplete = (id: string): boolean =>
+    group.every(
+      each => each.pending.type !== 'promote' || ledger.entryOf(each).copies?.[labelOfCopy(id)] === id,
+    )
+  const [verified, verifiedEpoch] = activation?.split(' ') ?? []
+  const candidates = [pending.copyId, copies[newest] ?? pending.copyId]
+  const copyId =
+    verifiedEpoch === String(epoch) && isCopyLabel(verified ?? '')
+      ? verified
+      : candidates.find(id => timeOfCopy(id) >= pending.asOfMs && isComplete(id))
+  return { ...volume, pending: { ...pending, copyId: copyId ?? pending.copyId } }
 }
+
+/** Throws unless the side is the one that the log names, or was verified before. */
+const verifySide = async (context: Context, volume: Activating): Promise<void> => {
+  const { name, pending } = volume
+  const label = labelOf(pending)
+  const entry = context.ledger.entryOf(volume)
+  if (entry.activation === activationOf(volume)) return
+  const isPresent = (await listLabels(await requireFiles(context), name)).has(label)
+  if (!isPresent || (pending.type === 'promote' && entry.copies?.[label] !== pending.copyId))
+    throw conflict({
+      message: `the new files of volume ${name} cannot be activated`,
+      why: 'they are no longer on the disk of this node',
+    })
+}
+
+/** Records the verified sides in one write, because activation removes them. A restore leaves the standby copies. */
+const recordActivation = ({ ledger }: Context, volumes: readonly Activating[]): Promise<unknown> =>
+  Promise.all(
+    volumes.map(volume =>
+      ledger.update(volume, {
+        activation: activationOf(volume),
+        ...(volume.pending.type === 'promote' && { copies: {} }),
+      }),
+    ),
+  )
 
 /** Carries out a group's pending promotion or restore, and reports that. Resumes after a crash at any point. */
 export const activatePending = async (context: Context, names: readonly string[]): Promise<void> => {
   const { self } = context
   const state = await readState(context)
-  const volumes = names.flatMap(name => {
+  const group = names.flatMap(name => {
     const volume = findVolume(state, name)
     return volume?.node === self && volume.pending !== undefined
       ? [{ ...volume, pending: volume.pending }]
       : []
   })
+  const volumes = group.map(volume => withAvailableCopy(context, volume, group))
   if (volumes.length === 0) return
   if (names.some(name => userOnNode(state, name, self) !== null))
     throw conflict('a pod still uses the volume')
   const report = { type: 'volume/Activated', ...reportOn(context, volumes) } as const
   try {
-    for (const volume of volumes) await verifySide(context, volume, volume.pending)
+    for (const volume of volumes) await verifySide(context, volume)
+    await recordActivation(context, volumes)
     for (const volume of volumes) {
       await replaceLive(context, volume.name, { label: labelOf(volume.pending) })
       // These files lack the last writes of every earlier owner, so none may delete its own on their account.

@@ -17,13 +17,14 @@ import type { AuthorizeRead } from '../files/volume-files.ts'
 import type { MoverDeps } from '../mover.ts'
 import { type Context, findVolume, type KnownVolume, type ReplicationDeps, requireVolume } from './context.ts'
 import { isAsideLabel, parseAsideLabel } from './labels.ts'
+import { logEpochOf } from './last-copy.ts'
 import { openLedger } from './ledger.ts'
 import { activatePending, hasDiverged } from './live-files.ts'
 import { findTransferProblem, type MoveProgress, preCopy, receiveMove } from './move.ts'
 import { authorizeRead, checkFiles, checkSource } from './source.ts'
 import { runCopyRound } from './standby.ts'
 import { createTaskRunner, type Task } from './tasks.ts'
-import { logEpochOf, removeSetAside, tidyVolume } from './tidy.ts'
+import { removeSetAside, tidyVolume } from './tidy.ts'
 
 /** How often a standby makes sure that it has the images of the volume's pods. */
 const IMAGES_EVERY_MS = 300_000

@@ -72,6 +72,6 @@ export const authorizeRead = async (context: Context, request: ReadRequest): Pro
       throw conflict(`volume ${name} is not moving to the requesting node`)
     if (isFinal && userOnNode(state, name, context.self) !== null)
       throw conflict(`a pod still uses volume ${name}`)
-    if (hasCopy(volume)) await checkFiles(context, volume)
+    if (volume.isGuarded) await checkFiles(context, volume)
   }
 }

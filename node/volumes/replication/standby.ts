@@ -2,6 +2,7 @@
  * One round of a standby: pulls a capture of a group from its owner, and reports the copy. Double buffering keeps the
  * copy that the log names intact: a round writes only to a side that the log does not name, and cannot come to name.
  */
+import type { NodeId } from '../../../scheduler/index.ts'
 import { conflict } from '../../diagnostics/errors.ts'
 import {
   type Context,
@@ -16,6 +17,7 @@ import {
   requireVolume,
 } from './context.ts'
 import { buildCopyId, chooseCopyLabel, labelOfCopy } from './labels.ts'
+import { preserveLastCopy } from './last-copy.ts'
 
 const PURPOSE = { type: 'copy' }
 
@@ -38,14 +40,20 @@ const confirmReports = async (context: Context, names: readonly string[]): Promi
   return refusal
 }
 
-/** The side to preserve: the one that the log names, or else the newest complete one. */
+/**
+ * The side to preserve: the one that the log names, or else the newest complete one. A cluster that was restored from
+ * a backup may name a copy that is gone.
+ */
 const protectedLabel = ({ self, ledger }: Context, volume: KnownVolume): string | undefined => {
   const copy = volume.standbys.find(({ node }) => node === self)?.copy
-  return copy === undefined ? ledger.entryOf(volume).newest : labelOfCopy(copy.id)
+  const { copies = {}, newest } = ledger.entryOf(volume)
+  if (copy === undefined) return newest
+  const label = labelOfCopy(copy.id)
+  return copies[label] === copy.id ? label : (newest ?? label)
 }
 
 const copyGroup = async (context: Context, names: readonly string[], signal: AbortSignal): Promise<void> => {
-  const { self, ledger, consensus } = context
+  const { self, ledger, consensus, clock } = context
   signal.throwIfAborted()
   await confirmReports(context, names)
   const state = await readState(context)
@@ -57,12 +65,15 @@ const copyGroup = async (context: Context, names: readonly string[], signal: Abo
   const from = requireOwner(state, first)
   const files = await requireFiles(context)
   await files.check()
+  for (const name of names) await preserveLastCopy(context, state, name)
   const label = chooseCopyLabel(new Set(volumes.map(volume => protectedLabel(context, volume))))
   const capture = await files.captureOn(from, names, { purpose: PURPOSE, signal })
+  // If the owner's clock is ahead, a failover would underestimate its loss.
+  const asOfMs = Math.min(capture.asOfMs, clock.wallMs())
   try {
     for (const volume of volumes) {
       const { [label]: _, ...copies } = ledger.entryOf(volume).copies ?? {}
-      await ledger.update(volume, { copies })
+      await ledger.update(volume, { copies, activation: undefined })
       const source = { type: 'capture', id: capture.id } as const
       await files.pull(volume.name, { from, source, purpose: PURPOSE, into: label, signal })
     }
@@ -71,12 +82,13 @@ const copyGroup = async (context: Context, names: readonly string[], signal: Abo
     capture.release().catch(() => undefined)
   }
   signal.throwIfAborted()
-  const copy = { id: buildCopyId(label, capture.asOfMs), asOfMs: capture.asOfMs }
+  const copy = { id: buildCopyId(label, asOfMs), asOfMs }
   const unconfirmed = { type: 'volume/ReportCopy', ...reportOn(context, volumes), copy } as const
   await Promise.all(
     volumes.map(volume => {
       const copies = { ...ledger.entryOf(volume).copies, [label]: copy.id }
-      return ledger.update(volume, { copies, newest: label, unconfirmed })
+      const origin = { node: from.id as NodeId, epoch: volume.epoch }
+      return ledger.update(volume, { copies, newest: label, origin, unconfirmed })
     }),
   )
   const refusal = await confirmReports(context, names)

@@ -23,14 +23,10 @@ import {
   isCopyLabel,
   MOVE_LABEL,
 } from './labels.ts'
+import { logEpochOf, preserveLastCopy } from './last-copy.ts'
 import { hasDiverged, listLabels, setAside } from './live-files.ts'
 import { moveLockOf } from './move.ts'
 import { checkFiles } from './source.ts'
-
-export const logEpochOf = ({ consensus }: Pick<Context, 'consensus'>): string => {
-  const { number, mark } = consensus.status().epoch
-  return `${number} ${mark}`
-}
 
 const reportAside = (
   context: Context,
@@ -84,6 +80,11 @@ const isFormerOwner = ({ self }: Context, { node, pending, formerOwners = [] }: 
 
 const tidyLive = async (context: Context, state: State, volume: KnownVolume): Promise<void> => {
   const { self, ledger } = context
+  const { directory, activation } = ledger.entryOf(volume)
+  // These records describe the owner's files. A forced move or a restored cluster may make this node the owner again.
+  if ([volume.node, volume.movingTo, volume.pending?.from].every(node => node !== self))
+    if (directory !== undefined || activation !== undefined)
+      await ledger.update(volume, { directory: undefined, activation: undefined })
   if (volume.node === self) {
     // The owner's files are the volume's by definition, as after a restore of the cluster or a forced move.
     if (volume.pending === undefined && hasDiverged(context, volume))
@@ -119,6 +120,7 @@ const tidyLocked = async (context: Context, name: string, signal: AbortSignal): 
   if (files === null) return
   const state = await readState(context)
   const volume = findVolume(state, name)
+  await preserveLastCopy(context, state, name)
   if (volume === null) return tidyRemoved(context, name, files)
   await tidyLive(context, state, volume)
   await reportSetAside(context, name, files)
@@ -137,7 +139,7 @@ const tidyLocked = async (context: Context, name: string, signal: AbortSignal): 
     await context.locks.hold([moveLockOf(name)], () => files.removeSide(name, MOVE_LABEL))
   if (!isStandby && labels.some(isCopyLabel)) {
     await confirmOwner(context, volume, signal)
-    await ledger.update(volume, { copies: {} })
+    await ledger.update(volume, { copies: {}, unconfirmed: null })
     for (const label of labels.filter(isCopyLabel)) await files.removeSide(name, label)
   }
   if (ledger.find(name) === undefined) return

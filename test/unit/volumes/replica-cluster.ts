@@ -4,6 +4,8 @@ import type { StateUpdate } from '../../../node/consensus/consensus.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
 import type { VolumeStore } from '../../../node/runtime/pod-sandbox.ts'
+import type { ContainerRun, Runtime } from '../../../node/runtime/runtime.ts'
+import { withVolumeGate } from '../../../node/volumes/gate.ts'
 import type { VolumeService } from '../../../node/volumes/service.ts'
 import {
   apply,
@@ -56,6 +58,7 @@ export class ReplicaCluster {
   fetchImages: () => Promise<void> = async () => undefined
   /** Runs after every tick, to check invariants or to act at a certain moment. */
   onTick: () => void = () => undefined
+  #logEpoch = 0
   readonly #handlers = new Map<string, Handler>()
   readonly #listeners = new Set<(update: StateUpdate) => void>()
 
@@ -73,9 +76,10 @@ export class ReplicaCluster {
     for (const name of NAMES) this.start(name)
   }
 
-  /** With `fromIndex`, the node's replica ends at that index until its first read barrier. */
-  start(name: Name, { fromIndex = Number.POSITIVE_INFINITY } = {}): void {
-    const { world, clock } = this
+  /** With `fromIndex`, the node's replica ends at that index until its first read barrier. `aheadMs` skews its clock. */
+  start(name: Name, { fromIndex = Number.POSITIVE_INFINITY, aheadMs = 0 } = {}): void {
+    const { world } = this
+    const clock = { ...this.clock, wallMs: () => this.clock.wallMs() + aheadMs }
     let stale: State | null = fromIndex < world.state.index ? emptyState() : null
     for (const { request, index } of world.log)
       if (stale !== null && index <= fromIndex) apply(stale, request, { index, term: 1 })
@@ -87,7 +91,7 @@ export class ReplicaCluster {
     const handlers = this.#handlers
     const consensus = {
       state: () => stale ?? world.state,
-      status: () => ({ epoch: { number: 0, mark: '' } }),
+      status: () => ({ epoch: { number: this.#logEpoch, mark: '' } }),
       barrier: () => delay().then(() => world.state.index),
       subscribe: (listener: (update: StateUpdate) => void) => {
         const forward = (): void => listener({ state: stale ?? world.state })
@@ -122,6 +126,32 @@ export class ReplicaCluster {
     this.services.get(name)?.stop()
     this.services.delete(name)
     this.#handlers.delete(id(name))
+  }
+
+  /** Restores the cluster from a backup of its state at this index. The running nodes restart with their disks. */
+  restoreState(index: number): void {
+    const { world } = this
+    const running = [...this.services.keys()]
+    for (const name of running) this.kill(name)
+    const state = emptyState()
+    const kept = world.log.splice(0).filter(entry => entry.index <= index)
+    for (const entry of kept) apply(state, entry.request, { index: entry.index, term: 1 })
+    world.log.push(...kept)
+    Object.assign(world, { state })
+    this.#logEpoch++
+    for (const name of running) this.start(name)
+  }
+
+  /** Returns the reason why the node's agent may not start a container with the volume, or null. */
+  tryStart(name: Name): Promise<string | null> {
+    const runtime = { start: async () => null } as unknown as Runtime
+    const { checkFiles } = this.services.get(name)!
+    const gated = withVolumeGate(runtime, { self: id(name), state: () => this.world.state, checkFiles })
+    const run = { mounts: [{ source: { type: 'volume', name: 'data' } }] } as unknown as ContainerRun
+    return gated.start(run).then(
+      () => null,
+      (thrown: Error) => thrown.message,
+    )
   }
 
   write(name: Name, text: string): void {

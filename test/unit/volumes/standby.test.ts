@@ -1,8 +1,6 @@
 /** Standby copies, promotion and restore in place. No crash, delay or outdated replica may cost a complete copy. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
-import type { ContainerRun, Runtime } from '../../../node/runtime/runtime.ts'
-import { withVolumeGate } from '../../../node/volumes/gate.ts'
 import type { Command } from '../../../scheduler/index.ts'
 import { TORN } from '../../simulation/world/volume-files.ts'
 import { id } from '../scheduler/fixtures.ts'
@@ -32,18 +30,6 @@ const failOver = async (cluster: ReplicaCluster, from: Name, to: Name): Promise<
   cluster.world.verdict(from, 'dead')
   cluster.promote(to)
   await cluster.until('the activation', () => cluster.status().pending === undefined)
-}
-
-/** Returns the reason why the node's agent may not start a container with the volume, or null. */
-const tryStart = (cluster: ReplicaCluster, name: Name): Promise<string | null> => {
-  const runtime = { start: async () => null } as unknown as Runtime
-  const { checkFiles } = cluster.services.get(name)!
-  const gated = withVolumeGate(runtime, { self: id(name), state: () => cluster.world.state, checkFiles })
-  const run = { mounts: [{ source: { type: 'volume', name: 'data' } }] } as unknown as ContainerRun
-  return gated.start(run).then(
-    () => null,
-    (thrown: Error) => thrown.message,
-  )
 }
 
 test('the copy of a group that the log names is intact wherever a round is killed', async () => {
@@ -90,13 +76,13 @@ test('a promotion activates the copy of the whole group wherever its node is kil
     cluster.kill('ash')
     cluster.world.verdict('ash', 'dead')
     cluster.promote('birch')
-    assert.match((await tryStart(cluster, 'birch')) ?? '', 'being replaced')
+    assert.match((await cluster.tryStart('birch')) ?? '', 'being replaced')
     for (let tick = 0; tick < ticks; tick++) await cluster.tick()
     cluster.kill('birch')
     cluster.start('birch')
     await cluster.until('the activation', () => cluster.status().pending === undefined)
     assert.equal([cluster.live('birch'), cluster.live('birch', 'wal')], ['first', 'first'])
-    assert.is(await tryStart(cluster, 'birch'), null)
+    assert.is(await cluster.tryStart('birch'), null)
   }
 })
 
@@ -132,7 +118,7 @@ test('a node that returns with an outdated replica serves nothing, and sets its 
   )
   await cluster.until('the report', () => cluster.status().formerOwners === undefined)
   assert.equal(await refusals, ['E_CONFLICT', 'E_CONFLICT'])
-  assert.match((await tryStart(cluster, 'ash')) ?? '', 'on another node')
+  assert.match((await cluster.tryStart('ash')) ?? '', 'on another node')
   assert.equal([cluster.live('ash'), cluster.sides('ash', 'aside-')], [null, ['diverged']])
   assert.equal(
     cluster.status().setAside?.map(({ node }) => node),
@@ -165,7 +151,7 @@ test('a replaced disk neither starts the pod nor overwrites the copy', async () 
   for (const replace of [() => cluster.disks.ash.live.clear(), () => cluster.write('ash', '')]) {
     replace()
     await cluster.pass(35_000)
-    assert.match((await tryStart(cluster, 'ash')) ?? '', 'tutti volume promote data')
+    assert.match((await cluster.tryStart('ash')) ?? '', 'tutti volume promote data')
     assert.match(cluster.status().standbys[0]?.error ?? '', 'missing')
     assert.is(cluster.copy('birch'), 'first')
   }
@@ -178,7 +164,7 @@ test('a volume that its pod has emptied may start, but does not overwrite the co
   const cluster = await withStandby()
   cluster.write('ash', '')
   await cluster.until('the error', () => cluster.status().standbys[0]?.error !== undefined)
-  assert.equal([await tryStart(cluster, 'ash'), cluster.copy('birch')], [null, 'first'])
+  assert.equal([await cluster.tryStart('ash'), cluster.copy('birch')], [null, 'first'])
 })
 
 test('copies are deleted when the standby is replaced, or the volume is removed while it is down', async () => {
