@@ -1,6 +1,8 @@
 /** Connects the volume service (`service.ts`) to this machine's disk, runtime and transport. */
+import { execFile } from 'node:child_process'
 import { opendir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import type { NodeId } from '../../scheduler/index.ts'
 import type { ConfigReader } from '../agent/assignments/resolve.ts'
 import type { Clock } from '../async/clock.ts'
@@ -57,13 +59,27 @@ const unlessMissing =
     throw thrown
   }
 
-/** Files that the daemon cannot reach count as present, so that they are never taken for disposable. */
-const inspectLive = async (store: VolumeStore, name: string): Promise<LiveDirectory | null> => {
-  if (!(await store.list({ isQuick: true })).some(volume => volume.name === name)) return null
-  const path = await store.directories?.live(name).catch(thrown => {
+/** Returns undefined if the daemon cannot reach the volume's files. */
+const findLivePath = async (store: VolumeStore, name: string): Promise<string | undefined> =>
+  store.directories?.live(name).catch(thrown => {
     if (thrown instanceof Failure && thrown.code === 'E_INVALID') return undefined
     throw thrown
   })
+
+/** Flushes an unpacked tar archive, because its sender deletes its own files a moment later. */
+export const withDurableWrites = (store: VolumeStore): VolumeStore => ({
+  ...store,
+  async write(name, tar) {
+    await store.write(name, tar)
+    const path = await findLivePath(store, name)
+    if (path !== undefined) await promisify(execFile)('sync', ['-f', path])
+  },
+})
+
+/** Files that the daemon cannot reach count as present, so that they are never taken for disposable. */
+const inspectLive = async (store: VolumeStore, name: string): Promise<LiveDirectory | null> => {
+  if (!(await store.list({ isQuick: true })).some(volume => volume.name === name)) return null
+  const path = await findLivePath(store, name)
   if (path === undefined) return { id: 'unreachable', isEmpty: false }
   const found = await stat(path, { bigint: true }).catch(unlessMissing(null))
   if (found === null) return null
@@ -96,7 +112,7 @@ export const connectVolumes = async (parts: VolumeParts): Promise<Volumes> => {
   }
   const service: VolumeService = startVolumeService({
     self,
-    store,
+    store: withDurableWrites(store),
     files,
     consensus,
     clock,

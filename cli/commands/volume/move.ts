@@ -76,7 +76,10 @@ const untilMoved = async (name: string, target: string, session: CommandContext)
       if (move?.to !== target)
         throw new Failure('E_CONFLICT', {
           message: `volume ${name} is no longer moving to ${target}`,
-          why: move === undefined ? 'it was removed' : 'another command changed the move, or its target was lost',
+          why:
+            move === undefined
+              ? 'it was removed'
+              : 'another command changed the move, or its target was lost',
           try: 'tutti volume ls',
         })
       progress.show(move)

@@ -7,6 +7,7 @@ import { type Clock, systemClock } from '../../../node/async/clock.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
 import { createProcessRuntime } from '../../../node/runtime/process/process.ts'
 import { createVolumeStore } from '../../../node/runtime/process/volumes.ts'
+import { withDurableWrites } from '../../../node/volumes/connect.ts'
 import { withLiveFile } from '../../../node/volumes/files/capture/large-files.ts'
 import { preparePause } from '../../../node/volumes/files/capture/pause.ts'
 import { ATTR, MKFS_XFS, PYTHON_3, RSYNC } from '../../harness/prerequisites/catalog.ts'
@@ -249,6 +250,18 @@ test('activation swaps directories, can be repeated after a crash, and never ove
     thrown => assert.is(thrown.code, 'ENOTEMPTY'),
   )
   assert.equal(await contents(), ['3\n', 'aside-1 1\n', 'aside-3 2\n'])
+})
+
+test('a volume that arrives as a tar archive is flushed before its move can complete', async () => {
+  const directory = makeDirectory()
+  const store = withDurableWrites(createVolumeStore(directory))
+  sh(await store.directories!.live('source'), 'echo 1 > file')
+  sh(directory, `echo 'cat "$2/file" > ${directory}/flushed' | sed '1i #!/bin/sh' > sync; chmod +x sync`)
+  const { PATH } = process.env
+  process.env.PATH = `${directory}:${PATH}`
+  onCleanUp(() => void Object.assign(process.env, { PATH }))
+  await store.write('data', store.read('source'))
+  assert.is(sh(directory, 'cat flushed'), '1\n')
 })
 
 test('volumes that cannot be listed do not pass for missing, which would make them disposable', async () => {
