@@ -17,6 +17,8 @@ const BRIDGE = 'br-tutti'
 export const NETWORK = '10.77.0'
 /** The address at which hosts reach servers in the test process. */
 export const BRIDGE_ADDRESS = `${NETWORK}.254`
+/** By default, all containers together would get the share of a single process. */
+const CONTAINER_SHARES = 16_384
 
 export class Lab {
   readonly directory: string
@@ -47,7 +49,7 @@ export class Lab {
     process.on('SIGINT', lab.#onSignal)
     if (options.hasEngine) {
       createImageRoot(lab.directory)
-      weighContainers()
+      weighContainers(CONTAINER_SHARES)
     }
     return lab
   }
@@ -118,15 +120,12 @@ const createImageRoot = (directory: string): void => {
   }
 }
 
-/**
- * Raises the CPU weight of the lab's cgroup. By default, all its containers together would get the share of a single
- * process.
- */
-const weighContainers = (): void => {
+/** Sets the CPU weight that all containers of the lab have together. A session outside of them has 1,024. */
+export const weighContainers = (shares: number): void => {
   const group = `/sys/fs/cgroup/cpu/${LAB_GROUP}`
   if (!existsSync('/sys/fs/cgroup/cpu')) return
   mkdirSync(group, { recursive: true })
-  writeFileSync(join(group, 'cpu.shares'), '16384')
+  writeFileSync(join(group, 'cpu.shares'), String(shares))
 }
 
 const removeCgroups = (): void => {
