@@ -1,6 +1,14 @@
 /** Which targets get backups of the cluster's state, how those backups fare, and which volumes await a restore. Pure. */
 import { createHash } from 'node:crypto'
-import { managedVolumes, type State, VOLUME_KIND } from '../../scheduler/index.ts'
+import {
+  managedVolumes,
+  type Node,
+  type NodeId,
+  type State,
+  VOLUME_KIND,
+  type VolumeObject,
+} from '../../scheduler/index.ts'
+import { conflict } from '../diagnostics/errors.ts'
 import {
   NODES_TARGET,
   RESTORE_KIND,
@@ -28,6 +36,29 @@ export const listStateTargets = (state: State): readonly string[] => {
       : resolveTargetName(state, policy.backup.target) === NODES_TARGET,
   )
   return [...TARGET_KIND.list(state).map(({ spec }) => spec.name), ...(usesNodes ? [NODES_TARGET] : [])]
+}
+
+/** The node whose data directory has the volume's last backup. Undefined if that backup is in a target that was set. */
+export const holderOf = ({ status }: VolumeObject): NodeId | undefined => {
+  const [newest] = status?.backup?.repositories ?? []
+  return newest?.target === NODES_TARGET ? newest.node : undefined
+}
+
+export const hasLeft = ({ nodes }: State, id: NodeId | undefined): boolean =>
+  id !== undefined && (nodes.get(id)?.state ?? 'left') === 'left'
+
+/** Throws E_CONFLICT if a node that is to leave holds the last backup of a volume whose own node is not alive. */
+export const checkHeldBackups = (state: State, { id, name }: Node): void => {
+  const volume = managedVolumes(state).find(
+    row => holderOf(row) === id && state.nodes.get(row.spec.node as NodeId)?.state !== 'alive',
+  )?.spec.name
+  if (volume === undefined) return
+  throw conflict({
+    message: `${name} has the last backup of volume ${volume}`,
+    why: "the volume's own node is not alive",
+    try: `while ${name} runs: tutti volume restore ${volume} --on NODE; to lose the backup: tutti node rm ${name} --force`,
+    facts: { node: name, volume },
+  })
 }
 
 /** A digest of what a restore cannot do without: the recovery key, the targets, and the volumes that have backups. */

@@ -11,6 +11,7 @@ import {
   volumesOfNode,
 } from '../../scheduler/index.ts'
 import type { Clock } from '../async/clock.ts'
+import { checkHeldBackups } from '../backups/state-health.ts'
 import type { Consensus } from '../consensus/consensus.ts'
 import { Failure } from '../diagnostics/errors.ts'
 
@@ -59,6 +60,8 @@ export const moveAway = async ({ id, consensus, clock, by }: MoveAway): Promise<
       why: 'no other node that is alive has the files',
       try: `wait for the volume's node, or: tutti volume promote ${last}, and then tutti leave --move-volumes`,
     })
+  const self = consensus.state().nodes.get(id)
+  if (self !== undefined) checkHeldBackups(consensus.state(), self)
   await submitted(
     consensus.submit({ type: 'node/Drain', atMs: clock.wallMs(), id }, { timeoutMs: SUBMIT_TIMEOUT_MS, by }),
   )

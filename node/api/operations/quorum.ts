@@ -10,6 +10,7 @@ import {
   regionOf,
   volumesOfNode,
 } from '../../../scheduler/index.ts'
+import { checkHeldBackups } from '../../backups/state-health.ts'
 import { conflict, Failure } from '../../diagnostics/errors.ts'
 import type { ViewInput } from './view-input.ts'
 
@@ -75,6 +76,7 @@ export const checkRemoval = (input: ViewInput, node: Node, { isForced }: { isFor
       try: `start ${node.name} again; to lose the data: tutti node rm ${node.name} --force`,
       facts: { node: node.name, volume: volumes[0]! },
     })
+  if (!isForced) checkHeldBackups(input.state, node)
   const { voters } = input.status
   const others = voters.filter(id => id !== node.id)
   const living = livingVoters(input).filter(id => id !== node.id)

@@ -6,6 +6,7 @@
 import { backoffMs } from '../../../scheduler/index.ts'
 import { pause } from '../../async/stream.ts'
 import { messageOf } from '../../diagnostics/errors.ts'
+import { listLossTasks } from './lost-backups.ts'
 import type { RecoveryParts, Task } from './parts.ts'
 import { listRepositoryTasks } from './repository-tasks.ts'
 import { listStateTasks } from './state-backups.ts'
@@ -36,7 +37,7 @@ export const runRecoveryLoop = async (parts: RecoveryParts): Promise<void> => {
   while (!stopped.aborted) {
     const { role, hasQuorum } = consensus.status()
     const leaderTasks = role === 'leader' ? [...listStateTasks(parts), ...listRepositoryTasks(parts)] : []
-    const tasks = hasQuorum ? [...leaderTasks, ...listVolumeTasks(parts)] : []
+    const tasks = hasQuorum ? [...leaderTasks, ...listVolumeTasks(parts), ...listLossTasks(parts)] : []
     const keys = new Set(tasks.map(({ key }) => key))
     for (const key of retries.keys()) if (!keys.has(key)) retries.delete(key)
     for (const task of tasks)

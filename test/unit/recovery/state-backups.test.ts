@@ -10,19 +10,21 @@ import {
   putRecord,
   REPOSITORY_KIND,
   RESTORE_KIND,
+  STATE_BACKUP_KIND,
   TARGET_KIND,
 } from '../../../node/backups/records.ts'
 import { listStateBackups } from '../../../node/backups/state-health.ts'
 import type { Repository, Targets } from '../../../node/backups/targets/repository.ts'
 import { Failure } from '../../../node/diagnostics/errors.ts'
 import { silentLog } from '../../../node/diagnostics/log.ts'
+import { listLossTasks } from '../../../node/recovery/targets/lost-backups.ts'
 import type { RecoveryParts } from '../../../node/recovery/targets/parts.ts'
 import { listRepositoryTasks } from '../../../node/recovery/targets/repository-tasks.ts'
 import { startDisasterRecovery } from '../../../node/recovery/targets/start.ts'
 import { listStateTasks } from '../../../node/recovery/targets/state-backups.ts'
-import { eventsOf } from '../../../scheduler/index.ts'
+import { eventsOf, VOLUME_KIND } from '../../../scheduler/index.ts'
 import { fakeLog } from '../../harness/fake-consensus.ts'
-import { nodeFacts } from '../scheduler/fixtures.ts'
+import { nodeFacts, SECRET } from '../scheduler/fixtures.ts'
 
 const MINUTE_MS = 60_000
 const dataDirectory = mkdtempSync(join(tmpdir(), 'tutti-state-'))
@@ -134,6 +136,29 @@ test("a replaced recovery key opens the state's repository until that has a back
   assert.equal(keys(), ['keys data new'])
   assert.equal(await runAt(1), ['backup'])
   assert.equal(keys(), ['keys data new', 'keys state new'])
+})
+
+test("when the holder of backups leaves, a volume's backup has failed once, and the state's is due", async () => {
+  const { log, world, parts, put, runAt } = createWorld()
+  const holder = nodeFacts('birch')
+  const token = { id: 't', kind: 'join', secretHash: SECRET, role: 'viewer', labels: {}, uses: 1 } as const
+  log.commit({ type: 'token/Create', atMs: 0, token: { ...token, expiresAtMs: 1e15 } })
+  log.commit({ type: 'node/Join', atMs: 0, node: holder, tokenId: 't', secretHash: SECRET })
+  const volume = { name: 'data', node: parts.self }
+  log.commit({ type: 'object/Put', spec: { type: 'volume', ...volume }, checkIndex: null, atMs: 0 })
+  const { createdIndex } = VOLUME_KIND.get(log.state, 'data')!
+  const last = { id: '22222222', atMs: 0, bytes: 1, addedBytes: 1 }
+  const repository = { target: 'nodes', node: holder.id }
+  log.commit({ type: 'volume/BackedUp', ...volume, createdIndex, last, repository, atMs: 0 })
+  await runAt(0)
+  const record = STATE_BACKUP_KIND.read(log.state, 'nodes')!
+  put(putRecord(STATE_BACKUP_KIND, 'nodes', { ...record, last: { ...record.last!, node: holder.id } }))
+  assert.equal([listLossTasks(parts), await runAt(1)], [[], []])
+  log.commit({ type: 'node/Leave', id: holder.id, atMs: 0 })
+  for (const task of listLossTasks(parts)) await task.run()
+  assert.match(world.events.at(-1)!, 'backup-failed')
+  assert.match(VOLUME_KIND.get(log.state, 'data')!.status!.backup!.failure!.message, 'birch has left')
+  assert.equal([listLossTasks(parts), await runAt(2)], [[], ['backup']])
 })
 
 test('a cluster that was restored for a drill writes no backups', async () => {
