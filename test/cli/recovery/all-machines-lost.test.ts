@@ -2,7 +2,7 @@
  * Runs the commands of the manual's recovery page: three machines are destroyed, and new ones restore the cluster, its
  * secrets and its volumes from SeaweedFS. There is no systemd here, so `tutti setup` starts the daemon directly.
  */
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'uvu'
@@ -13,13 +13,15 @@ import { startS3Server } from '../../harness/backups/servers.ts'
 import { LocalCluster } from '../../harness/local-cluster.ts'
 import { RESTIC } from '../../harness/prerequisites/catalog.ts'
 import { need } from '../../harness/prerequisites/prerequisite.ts'
-import { LAUNCHER } from '../../harness/program/launcher.ts'
+import { NODE_LAUNCHER } from '../../harness/program/launcher.ts'
 import { type Finished, run, until } from '../../harness/run-command.ts'
 
 need(RESTIC)
 
 const WITHIN_MS = 180_000
 const NAMES = ['ash', 'birch', 'cedar']
+/** The new machines have other addresses. */
+const NEW_NETWORK = '127.0.78'
 const PAGE = readFileSync(new URL('../../../cli/docs/operations/recovery.md', import.meta.url), 'utf8')
 const [PREPARE = [], RESTORE = []] = [...PAGE.matchAll(/```console\n(.*?)```/gs)].map(([, block = '']) =>
   [...block.matchAll(/^(\w+)\$ sudo tutti (.*)$/gm)].map(([, host = '', line = '']) => ({ host, line })),
@@ -38,7 +40,7 @@ const shell = (host: string, line: string): Promise<Finished> => {
   const { connection, directory } = nodeNamed(host)
   const typed = line.replace('s3:https://s3.example.com/backups', s3.url)
   const env = { ...process.env, TUTTI_CONNECT: connection, TUTTI_DATA: directory, NO_COLOR: '1' }
-  const script = `hostname ${host} && cd ${desk} && ${typed.replace(/^tutti/, `${process.execPath} ${LAUNCHER}`)}`
+  const script = `hostname ${host} && cd ${desk} && ${typed.replace(/^tutti/, `${process.execPath} ${NODE_LAUNCHER}`)}`
   return run('unshare', ['--uts', 'sh', '-c', script], { timeoutMs: WITHIN_MS, env })
 }
 
@@ -46,6 +48,14 @@ const tutti = async (line: string, host = 'ash'): Promise<Finished> => {
   const done = await shell(host, `tutti ${line}`)
   assert.is(done.code, 0, `tutti ${line}: ${done.stderr}`)
   return done
+}
+
+/** Runs a command in the environment that the manual sets up for restic. */
+const plainRestic = async (line: string): Promise<string> => {
+  const lines = [...PAGE.match(/^(set -a|export RESTIC_).*$/gm)!, `${line} --no-cache`]
+  const done = await shell('ash', lines.join(' && ').replace('default/data', 'default/orders'))
+  assert.is(done.code, 0, done.stderr)
+  return done.stdout
 }
 
 const setUp = async (host: string, isJoining: boolean): Promise<void> => {
@@ -89,8 +99,8 @@ const deploy = async (name: string, node: string): Promise<void> => {
 const startsOf = (name: string): readonly string[] =>
   existsSync(join(desk, `${name}.starts`))
     ? readFileSync(join(desk, `${name}.starts`), 'utf8')
-        .trim()
         .split('\n')
+        .slice(0, -1)
     : []
 
 const untilStarted = (name: string, count: number) =>
@@ -143,7 +153,7 @@ test('after all machines are destroyed, another key and --verify restore nothing
   for (const node of cluster.nodes) node.kill()
   await killOrphans(cluster.directory)
   await cluster.stop()
-  cluster = LocalCluster.create()
+  cluster = LocalCluster.create(NEW_NETWORK)
   for (const _ of NAMES) cluster.prepare()
   writeFileSync(join(desk, 'other.key'), `tuttikey_${'A'.repeat(43)}`)
   const done = await shell('ash', `tutti ${RESTORE[0]?.line.replace('secrets.key', 'other.key')}`)
@@ -180,11 +190,15 @@ test('a pod whose volume has no backup waits, until the user accepts an empty vo
 
 test('the restored cluster backs up under another host name, so its retention spares the earlier backups', async () => {
   await tutti('volume backup orders')
-  const line = /^restic -r s3:.*$/m.exec(PAGE)?.[0].replace('default/data', 'default/orders')
-  const done = await shell('ash', `set -a && . ./s3.env && ${line} --no-cache --json`)
-  assert.is(done.code, 0, done.stderr)
-  const hosts = (JSON.parse(done.stdout) as { hostname: string }[]).map(({ hostname }) => hostname)
+  const listed = await plainRestic('restic snapshots --json')
+  const hosts = (JSON.parse(listed) as { hostname: string }[]).map(({ hostname }) => hostname)
   assert.equal([hosts.length, new Set(hosts).size], [2, 2])
+})
+
+test("plain restic restores a volume's files with the manual's commands", async () => {
+  await plainRestic(/^restic restore .*$/m.exec(PAGE)![0])
+  const [root = ''] = readdirSync(join(desk, 'restored'))
+  assert.is(readFileSync(join(desk, 'restored', root, 'rows'), 'utf8'), 'hunter2\nhunter2\n')
 })
 
 test.run()

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import {
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -18,7 +19,7 @@ import { test } from 'uvu'
 import * as assert from 'uvu/assert'
 import { systemClock } from '../../../node/async/clock.ts'
 import { connectTargets } from '../../../node/backups/connect.ts'
-import { putRecord, RESTORE_KIND, TARGET_KIND } from '../../../node/backups/records.ts'
+import { listRepositories, putRecord, RESTORE_KIND, TARGET_KIND } from '../../../node/backups/records.ts'
 import { sealRecoveryKey, sealTarget } from '../../../node/backups/sealing.ts'
 import type { Repository } from '../../../node/backups/targets/repository.ts'
 import { type TargetRequest, validateTarget } from '../../../node/backups/targets/settings.ts'
@@ -121,10 +122,13 @@ const setTarget = async (name: string, request: TargetRequest): Promise<void> =>
   cluster.commit({ ...putRecord(TARGET_KIND, name, record), atMs: 3 })
 }
 
+let recoveryKey = ''
+
 const createRecoveryKey = async (): Promise<string> => {
   const key = await ash.vault.createRecoveryKey({ who: 'local', from: null })
   const write = await sealRecoveryKey(ash.vault, cluster.state.cluster!.recoveryKey!.id, key)
   cluster.commit({ ...write, atMs: 3 })
+  recoveryKey = key
   return key
 }
 
@@ -196,8 +200,7 @@ test('a directory must exist, is read through the node that wrote it, and keeps 
 test('the lock of a killed restic does not block the next run', async () => {
   const repository = join(root, 'disk', PATH)
   rmSync(join(root, 'disk', 'other'))
-  const env = { ...process.env, RESTIC_PASSWORD: await createRecoveryKey() }
-  await ash.targets.updateKeys({ target: 'disk', node: ash.id }, PATH)
+  const env = { ...process.env, RESTIC_PASSWORD: recoveryKey }
   const child = spawn('restic', ['--no-cache', '-r', repository, 'backup', '--stdin'], { env })
   const locks = () => readdirSync(join(repository, 'locks')).filter(name => /^[0-9a-f]{64}$/.test(name))
   await until('a lock', 120_000, () => locks()[0] ?? null)
@@ -220,7 +223,10 @@ test("the tunnel's port forwards nothing without its password", async () => {
 
 test('the target of another cluster is rejected', async () => {
   const url = directory('foreign')
-  await plainRestic(join(url, 'cluster'), 'another password', 'init')
+  // A copy without the cluster's key costs seconds less than `restic init`.
+  const { keyId } = listRepositories(cluster.state).find(({ target }) => target === 'disk')!
+  const filter = (path: string): boolean => !path.includes(`/keys/${keyId}`)
+  cpSync(join(root, 'disk', PATH), join(url, 'cluster'), { recursive: true, filter })
   await rejects(
     ash.targets.verify('foreign', validateTarget({ url })),
     'E_BACKUP_PASSWORD',

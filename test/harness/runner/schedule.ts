@@ -57,7 +57,8 @@ const DEADLINE_SECONDS: PathTable<number> = {
   // It downloads packages while other files run.
   'test/cli/install/': 480,
   // Each run of restic derives a key with scrypt.
-  'test/cli/recovery/': 480,
+  'test/cli/recovery/': 720,
+  'test/contract/backups/': 480,
   // Twenty deploys of four pods, one after another.
   'test/clients/builds/small-disk.test.ts': 600,
   'test/compat/': 720,
