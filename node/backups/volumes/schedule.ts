@@ -10,6 +10,7 @@ import {
   type VolumeObject,
 } from '../../../scheduler/index.ts'
 import { nextTime } from '../../schedules/cron.ts'
+import { hasLeft, holderOf } from '../state-health.ts'
 import { groupOf } from './group.ts'
 
 const RETRY_MS_MIN = 60_000
@@ -48,6 +49,10 @@ const timesOf = ({ status, createdAtMs = 0 }: VolumeObject, attempt: Attempt | u
   failedAtMs: latestOf(nowMs, status?.backup?.failure?.atMs, attempt?.isFailed === true && attempt.atMs),
 })
 
+/** A backup that has left the cluster with its holder is replaced without waiting for the schedule. */
+const replacementMs = (attempt: Attempt | undefined): number =>
+  attempt === undefined ? 0 : attempt.atMs + (attempt.isFailed ? RETRY_MS_MAX : RETRY_MS_MIN)
+
 /** Lists the groups of this node's volumes that are due, the most overdue first, and the next time that one will be. */
 export const findDueGroups = (
   state: State,
@@ -63,8 +68,12 @@ export const findDueGroups = (
       const policy = spec.policy?.backup
       const isChanging = spec.movingTo !== undefined || status?.pending !== undefined
       if (policy === undefined || spec.node !== self || isChanging) return []
-      const atMs = nextAttemptMs(policy, timesOf(row, attempts.get(spec.name), nowMs))
-      return atMs === null ? [] : [{ name: spec.name, atMs }]
+      const attempt = attempts.get(spec.name)
+      const atMs = Math.min(
+        nextAttemptMs(policy, timesOf(row, attempt, nowMs)) ?? Number.POSITIVE_INFINITY,
+        hasLeft(state, holderOf(row)) ? replacementMs(attempt) : Number.POSITIVE_INFINITY,
+      )
+      return Number.isFinite(atMs) ? [{ name: spec.name, atMs }] : []
     })
     .sort((a, b) => a.atMs - b.atMs)
   const due = new Set(times.filter(({ atMs }) => atMs <= nowMs).map(({ name }) => name))

@@ -49,6 +49,24 @@ test('a backup that a wrong clock has dated in the future does not suspend the s
   ])
 })
 
+test('a backup whose holder has left is replaced before the next scheduled time', () => {
+  const world = startWorld()
+  const { createdIndex, spec } = VOLUME_KIND.get(world.state, 'data')!
+  const self = spec.node!
+  const holder = [...world.state.nodes.keys()].find(each => each !== self)!
+  const last = { id: '22222222', atMs: LATER_MS, bytes: 1, addedBytes: 1 }
+  const repository = { target: 'nodes', node: holder }
+  world.ok({ type: 'volume/BackedUp', name: 'data', createdIndex, node: self, last, repository })
+  const isDue = (isFailed: boolean): boolean => {
+    const attempts = new Map([['data', { atMs: LATER_MS, isFailed }]])
+    const { groups } = findDueGroups(world.state, { self, nowMs: LATER_MS + MINUTE_MS, attempts })
+    return groups.flat().includes('data')
+  }
+  assert.is(isDue(false), false)
+  world.ok({ type: 'node/Leave', id: holder })
+  assert.equal([isDue(false), isDue(true)], [true, false])
+})
+
 const backupOf = (volume: string, atMs: number): Backup => ({
   volume,
   snapshot: String(atMs).repeat(64),
