@@ -34,7 +34,7 @@ let cluster: LocalCluster
 let clusterId: string
 
 const nodeNamed = (name: string) => cluster.node(NAMES.indexOf(name))
-const api = () => cluster.node(0).client(AbortSignal.timeout(30_000)).with({ consistency: 'linear' })
+const api = () => cluster.node(0).client(AbortSignal.timeout(WITHIN_MS)).with({ consistency: 'linear' })
 
 const shell = (host: string, line: string): Promise<Finished> => {
   const { connection, directory } = nodeNamed(host)
