@@ -10,6 +10,7 @@ export const BASICS = [
   'node/encoding/row-id.ts',
   'node/runtime/session.ts',
   'node/measures/heap-growth.ts',
+  'node/measures/buffer-garbage.ts',
   'node/measures/sliding-max.ts',
   'node/files/unix-socket.ts',
   'node/actor',

@@ -3,6 +3,7 @@
  * `onDrain()` works once per stream. Reading uses `message` events, because async iteration buffers without bound.
  */
 import type { Connection, Stream, StreamMessageEvent } from '@libp2p/interface'
+import { collectStreamBuffers } from '../measures/buffer-garbage.ts'
 import type { Pipe, PipeSink } from './calls/pipe.ts'
 import { FrameReader, frameOf } from './frames.ts'
 import type { Writable } from './outbox.ts'
@@ -72,6 +73,7 @@ export const pipeOf = (stream: Stream, bytesMax: number, onMalformed: (reason: s
   return {
     send(payload) {
       if (isClosed || stream.writeStatus !== 'writable') return true
+      collectStreamBuffers(payload.byteLength)
       try {
         return stream.send(frameOf(payload))
       } catch {
@@ -91,7 +93,11 @@ export const pipeOf = (stream: Stream, bytesMax: number, onMalformed: (reason: s
     },
     attach(given) {
       sink = given
-      readFrames(stream, bytesMax, { onFrame: payload => given.onFrame(payload), onMalformed })
+      const onFrame = (payload: Uint8Array): void => {
+        collectStreamBuffers(payload.byteLength)
+        given.onFrame(payload)
+      }
+      readFrames(stream, bytesMax, { onFrame, onMalformed })
       stream.addEventListener('drain', () => given.onDrain())
       stream.addEventListener('end', close)
       stream.addEventListener('close', close)
