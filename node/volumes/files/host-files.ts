@@ -79,7 +79,7 @@ export const createHostFiles = ({
   const files = { ...directories, ...captures, check, capture }
   return {
     ...files,
-    ...createClient({ files, transport, clock, stopped }),
+    ...createClient({ files, patcher, transport, clock, stopped }),
     accept: createServer({ files, authorize, clock, stopped }),
     stop() {
       stopping.abort(new Failure('E_UNREACHABLE', 'the daemon is stopping'))

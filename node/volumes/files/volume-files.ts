@@ -45,6 +45,8 @@ export type PullOptions = {
   readonly purpose: ReadPurpose
   /** The label of a side. It is updated in place, so it is incomplete from the start of the pull until its success. */
   readonly into: string
+  /** The label of a side with a more recent copy, which saves traffic. It is only read, and must not change meanwhile. */
+  readonly basis?: string | undefined
   /** Set while a pod waits for the pull, which then runs at normal priority. */
   readonly isUrgent?: boolean
   /** Reports the bytes received so far. */

@@ -75,7 +75,8 @@ const copyGroup = async (context: Context, names: readonly string[], signal: Abo
       const { [label]: _, ...copies } = ledger.entryOf(volume).copies ?? {}
       await ledger.update(volume, { copies, activation: undefined })
       const source = { type: 'capture', id: capture.id } as const
-      await files.pull(volume.name, { from, source, purpose: PURPOSE, into: label, signal })
+      const basis = Object.keys(copies)[0]
+      await files.pull(volume.name, { from, source, purpose: PURPOSE, into: label, basis, signal })
     }
   } finally {
     // Not awaited: the owner may be dead, and a promotion waits for this round's locks.

@@ -93,6 +93,23 @@ test('a pull preserves everything, and the next one sends only differences', asy
   assert.ok(second.receivedBytes < MIB / 10, JSON.stringify(second))
 })
 
+test('what a basis has is not sent again, and what it has wrong is', async () => {
+  const { target, pull, live, side } = await twoNodes()
+  const outside = makeDirectory()
+  sh(live, `ln -s ${outside} sub`)
+  await pull()
+  sh(live, `rm sub; mkdir sub; head -c ${3 * MIB} /dev/urandom > sub/large; touch -d @1500000000 sub/large`)
+  await pull({ into: 'basis' })
+  const basis = await target.side('data', 'basis')
+  const before = describeFiles(basis)
+  sh(live, 'echo patch 1<> sub/large; touch -d @1500000000 sub/large')
+  const { receivedBytes } = await pull({ basis: 'basis' })
+  assert.is(describeFiles(side), describeFiles(live))
+  assert.ok(receivedBytes < MIB / 10, `${receivedBytes} bytes were sent`)
+  assert.is(describeFiles(basis), before)
+  assert.is(sh(outside, 'ls'), '', 'no symlink of the side is followed')
+})
+
 test('a write through mmap is pulled, from the live files and from a capture', async () => {
   const { source, target, from, pull, live, side } = await twoNodes()
   sh(live, 'truncate -s 2M mapped')

@@ -10,6 +10,10 @@ import type { Patcher } from './patcher.ts'
 const O_PATH = 0o10000000
 const { O_CREAT, O_NOFOLLOW, O_RDWR, COPYFILE_FICLONE_FORCE } = constants
 const OWNER_ALL = 0o700
+const LARGE_BYTES_MIN = 1024 * 1024
+
+/** Files with several links are left to rsync. */
+export const isLarge = ({ bytes, links }: ListedFile): boolean => bytes >= LARGE_BYTES_MIN && links === 1
 
 const descriptorPath = ({ fd }: FileHandle): string => `/proc/self/fd/${fd}`
 

@@ -7,10 +7,9 @@ import { assertSpace } from '../disk-space.ts'
 import { type ListedFile, listFiles } from '../listing.ts'
 import { runProgram, syncFileSystem, type Work } from '../programs.ts'
 import { buildRsync, COMPLETE_CODES, PRESERVE } from '../rsync.ts'
-import { copyLargeFile, type Mirror, removeFromCopy, withLiveFile } from './large-files.ts'
+import { copyLargeFile, isLarge, type Mirror, removeFromCopy, withLiveFile } from './large-files.ts'
 import type { Patcher } from './patcher.ts'
 
-const LARGE_BYTES_MIN = 1024 * 1024
 /** Beyond this count, flushing the whole file system is cheaper than flushing each file. */
 const FILE_SYNCS_MAX = 64
 /** A preparing pass leaves this many small files and bytes to the final one, which runs rsync anyway. */
@@ -47,7 +46,7 @@ export const runPass = async (mirror: Mirror, known: HashSet, options: PassOptio
     onChanged(file) {
       const isUnsynced = !isFinal && file.ctimeSeconds >= always && file.ctimeSeconds < afterSync
       if (isUnsynced && unsynced.length <= FILE_SYNCS_MAX) unsynced.push(file.path)
-      if (file.bytes >= LARGE_BYTES_MIN && file.links === 1) return void large.set(file.path, file)
+      if (isLarge(file)) return void large.set(file.path, file)
       small.count++
       small.bytes += file.allocatedBytes / file.links
     },

@@ -7,7 +7,8 @@ import { createSessionChannel, type SessionChannel } from '../../../peers/sessio
 import type { ShapeOf } from '../../../peers/shape.ts'
 import { createKeyedLock } from '../../../runtime/keyed-lock.ts'
 import type { Transport } from '../../../transport/transport.ts'
-import { removeFromCopy } from '../capture/large-files.ts'
+import { copyLargeFile, isLarge, removeFromCopy } from '../capture/large-files.ts'
+import type { Patcher } from '../capture/patcher.ts'
 import { type Changes, findChanges, hashText, StampMemory } from '../changes.ts'
 import { assertSpace, watchingSpace } from '../disk-space.ts'
 import { listFiles, parseListing, pathBelow } from '../listing.ts'
@@ -42,7 +43,8 @@ const OWNER_WRITES = 0o200
 const RELAY = `sh -c 'exec 4<&0; cat <&4 >&3 2>&- & exec cat <&3' relay`
 
 export type ClientDeps = {
-  readonly files: Pick<VolumeFiles, 'check' | 'side'>
+  readonly files: Pick<VolumeFiles, 'check' | 'side' | 'sides'>
+  readonly patcher: Patcher
   readonly transport: Pick<Transport, 'open'>
   readonly clock: Clock
   /** Aborts when the daemon stops. */
@@ -53,6 +55,7 @@ type Stream = { readonly channel: SessionChannel; readonly inbox: Inbox }
 
 export const createClient = ({
   files,
+  patcher,
   transport,
   clock,
   stopped,
@@ -92,6 +95,12 @@ export const createClient = ({
     }
   }
 
+  /** `side` would create a missing directory, which could then pass for a complete copy. */
+  const findBasis = async (name: string, { basis }: PullOptions): Promise<string | undefined> =>
+    basis === undefined
+      ? undefined
+      : (await files.sides()).find(side => side.name === name && side.label === basis)?.path
+
   const pullInto = async (name: string, side: string, options: PullOptions): Promise<PullResult> => {
     const { from, source, purpose, isUrgent = false, signal } = options
     const work = { isUrgent, signal }
@@ -108,8 +117,14 @@ export const createClient = ({
       async stream => {
         const { horizon } = await receiveHeader(stream.inbox, LISTING)
         const known = await memory.take(side, from.id)
-        const found = await findChanges(parseListing(receiveListing(stream.inbox, count)), known, { horizon })
+        const large = new Set<string>()
+        const found = await findChanges(parseListing(receiveListing(stream.inbox, count)), known, {
+          horizon,
+          onChanged: file => void (isLarge(file) && large.add(file.path)),
+        })
         await assertSpace(side, found.allocatedBytes - (await markChanged(side, found, work)))
+        const basis = large.size === 0 ? undefined : await findBasis(name, options)
+        if (basis !== undefined) await copyFromBasis(basis, side, large, { ...work, patcher })
         await runReceiver(side, stream, { ...work, changes: found, count })
         stream.channel.close()
         return found
@@ -162,6 +177,24 @@ const markChanged = async (side: string, { unchanged }: Changes, work: Work): Pr
       if (isChanged && isPatchable) await utimes(pathBelow(side, path), STALE_SECONDS, STALE_SECONDS)
     }
   return usedBytes
+}
+
+/**
+ * Gives the side's large files their content in a more recent local copy, and leaves them marked as changed. A standby
+ * alternates between two sides, so without this the owner would search for and send each change twice.
+ */
+const copyFromBasis = async (
+  basis: string,
+  side: string,
+  paths: ReadonlySet<string>,
+  work: Work & { readonly patcher: Patcher },
+): Promise<void> => {
+  // With reflinks, each update of a shared block would fragment the file that a database may later run on.
+  const mirror = { live: basis, image: side, hasReflinks: false }
+  for await (const files of listFiles(basis, work, { mayChange: false }))
+    for (const file of files)
+      if (paths.has(file.path))
+        await copyLargeFile(mirror, { ...file, mtime: `${STALE_SECONDS}.000000` }, work)
 }
 
 /** Resolves only if both ends have succeeded. rsync has exited when it settles. */
