@@ -27,6 +27,8 @@ export type HostOptions = {
   readonly nameServer?: string
   /** Extra flags of `tutti start` on every host. */
   readonly nodeFlags?: readonly string[]
+  /** Extra environment variables of the daemon on every host. */
+  readonly nodeEnv?: Readonly<Record<string, string>>
   /** Gives each engine its own file system on a loop device. Its files are visible only inside the host. */
   readonly engineDisk?: 'ext4' | 'xfs'
 }
@@ -53,6 +55,7 @@ export class Host implements Cable {
   /** Without an engine, the node runs pods as processes. */
   readonly #hasEngine: boolean
   readonly #nodeFlags: readonly string[]
+  readonly #nodeEnv: HostOptions['nodeEnv']
   readonly #nameServer: string
   readonly #diskImage: string | null
 
@@ -60,6 +63,7 @@ export class Host implements Cable {
     this.#nameServer = options.nameServer ?? '127.0.0.1'
     const labels = (options.labelsOf?.(number) ?? []).flatMap(label => ['--label', label])
     this.#nodeFlags = [...labels, ...(options.nodeFlags ?? [])]
+    this.#nodeEnv = options.nodeEnv
     this.#labDirectory = labDirectory
     this.#hasEngine = options.hasEngine
     this.number = number
@@ -242,7 +246,8 @@ export class Host implements Cable {
       this.dataDirectory,
     ]
     const runtime = this.#hasEngine ? ['--docker-socket', this.dockerSocket] : ['--runtime', 'process']
-    this.#nsenter = this.startProgram('node', [...start, ...runtime, ...this.#nodeFlags, ...args], env)
+    const command = [...start, ...runtime, ...this.#nodeFlags, ...args]
+    this.#nsenter = this.startProgram('node', command, { ...this.#nodeEnv, ...env })
   }
 
   /** Finds the daemon's PID by its command line. Returns null if the daemon is not running. */

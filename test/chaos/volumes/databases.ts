@@ -50,6 +50,8 @@ export class Databases {
   static async open(setup: Setup): Promise<Databases> {
     const cluster = await LabCluster.found(3, {
       hasEngine: true,
+      // The flags of `cli/bin.mjs`, which the lab bypasses. They decide what a bulk transfer costs.
+      nodeEnv: { NODE_OPTIONS: '--expose-gc --v8-pool-size=2 --max-semi-space-size=8' },
       labelsOf: number => [`zone=z${number}`],
       ...(setup.engineDisk === undefined ? {} : { engineDisk: setup.engineDisk }),
     })
@@ -145,13 +147,17 @@ export class Databases {
     return this.cluster.volumes(this.hosts[0]!)
   }
 
-  /** Waits until a reachable standby has a copy of all volumes that is newer than `sinceMs`. */
-  waitForCopy(sinceMs: number): Promise<{ readonly standby: Host; readonly asOfMs: number }> {
+  /** Waits until a reachable standby has a copy of all volumes that is newer than `sinceMs`, and recent enough. */
+  waitForCopy(
+    sinceMs: number,
+    ageMsMax = Number.POSITIVE_INFINITY,
+  ): Promise<{ readonly standby: Host; readonly asOfMs: number }> {
     return this.until('a standby copy', async () => {
       const copies = (await this.volumes()).map(volume => volume.copies[0])
       const asOfMs = Math.min(...copies.map(copy => Date.parse(copy?.asOf ?? '')))
       const standby = this.hosts.find(host => copies.every(copy => copy?.node === host.name))
-      return copies.length > 0 && standby !== undefined && asOfMs > sinceMs ? { standby, asOfMs } : null
+      const isRecent = asOfMs > Math.max(sinceMs, Date.now() - ageMsMax)
+      return copies.length > 0 && standby !== undefined && isRecent ? { standby, asOfMs } : null
     })
   }
 

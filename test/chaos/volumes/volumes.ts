@@ -59,7 +59,8 @@ export const failOver = async (scenario: Scenario, name: FaultName): Promise<Fai
   await databases.waitForVoters()
   const sinceMs = Date.now()
   const owner = await databases.waitForWrites(sinceMs)
-  const { standby, asOfMs } = await databases.waitForCopy(Date.now())
+  // A new standby's first copy is a full transfer, and may be too old for a failover by the time it is complete.
+  const { standby, asOfMs } = await databases.waitForCopy(Date.now(), (sizes.maxDataLossS * 1_000) / 4)
   const oldPaths = NAMES.map(volume => databases.livePath(owner, volume))
 
   await fault.inject(databases, owner, standby)
