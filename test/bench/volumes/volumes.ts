@@ -7,7 +7,7 @@ import { Databases } from '../../chaos/volumes/databases.ts'
 import { MKFS_XFS, RESTIC, RSYNC } from '../../harness/prerequisites/catalog.ts'
 import { need } from '../../harness/prerequisites/prerequisite.ts'
 import { type BenchOptions, type Report, rowOf } from '../row.ts'
-import { measureBackups } from './backups.ts'
+import { measureBackups, measureScatteredChanges } from './backups.ts'
 import { measureCopies } from './copies.ts'
 
 const MEGABYTES = 1_000
@@ -35,7 +35,12 @@ const measureMoves = async (
 }
 
 /** Backups are first, because they need a database that nothing else has changed. */
-const CASES = { backup: measureBackups, move: measureMoves, pgbench: measureCopies }
+const CASES = {
+  backup: measureBackups,
+  move: measureMoves,
+  pgbench: measureCopies,
+  scattered: measureScatteredChanges,
+}
 
 export const benchVolumes = async (options: BenchOptions, report: Report): Promise<void> => {
   for (const program of [RESTIC, RSYNC, MKFS_XFS]) need(program)
@@ -43,7 +48,9 @@ export const benchVolumes = async (options: BenchOptions, report: Report): Promi
   const isXfsOmitted = options.isQuick && !options.match.includes('xfs')
   const fileSystems = isXfsOmitted ? (['ext4'] as const) : (['ext4', 'xfs'] as const)
   const plans = fileSystems.flatMap(engineDisk => {
-    const cases = Object.entries(CASES).filter(([name]) => `${engineDisk} ${name}`.includes(options.match))
+    const cases = Object.entries(CASES).filter(([name]) =>
+      options.match.split(',').some(text => `${engineDisk} ${name}`.includes(text)),
+    )
     return cases.length === 0 ? [] : [{ engineDisk, cases }]
   })
   if (plans.length === 0)
