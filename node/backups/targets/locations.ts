@@ -63,7 +63,8 @@ export const connect = async (
   if (node === undefined) return prepareBackend(await readTarget(deps, target), path, scratch)
   if (node === deps.self) {
     const disk = await rootOf(deps, target)
-    return { ...localBackend(directoryIn(disk, target, path)), disk }
+    const directory = directoryIn(disk, target, path)
+    return { ...localBackend(directory), disk, directory }
   }
   const holder = deps.consensus.state().nodes.get(node)
   if (holder?.state === 'alive') return openTunnel({ transport: deps.transport, node: holder, target, path })

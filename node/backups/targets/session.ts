@@ -8,11 +8,13 @@ import type { ResticCache } from '../restic/cache.ts'
 import { fullFailure } from '../restic/errors.ts'
 import { type RunOptions, runRestic } from '../restic/run.ts'
 import type { Backend } from './backend.ts'
-import { measureSpareBytes, RESERVE_REASON } from './disk-reserve.ts'
+import { measureSpareBytes, RESERVE_REASON, removePartialPacks } from './disk-reserve.ts'
 
 export type Connection = Backend & {
   /** The directory on this node's disk that has the repository. Backups stop at the disk's reserve. */
   readonly disk?: string
+  /** The repository itself, if it is on this node's disk. */
+  readonly directory?: string
   /** Aborts with a Failure when the tunnel to another node cannot be opened. */
   readonly broken?: AbortSignal
   close?(): void
@@ -104,8 +106,12 @@ export const openSession = async (deps: SessionDeps, options: SessionOptions): P
         return await runUnlocked(args, given)
       } catch (thrown) {
         // Releases the space that the incomplete backup took. No snapshot refers to that data.
-        if (hasCode(thrown, 'E_BACKUP_FULL') && args.includes('backup'))
+        if (hasCode(thrown, 'E_BACKUP_FULL') && args.includes('backup')) {
+          // First, because prune needs space for its lock.
+          if (connection.directory !== undefined)
+            await removePartialPacks(connection.directory).catch(() => undefined)
           await runOnce(['prune', '--max-repack-size', '0'], {}).catch(() => undefined)
+        }
         throw thrown
       }
     },

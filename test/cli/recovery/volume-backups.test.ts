@@ -170,9 +170,11 @@ story('a restore to a new name keeps owners, modes, links and extended attribute
 story('a full target fails the backup, and loses nothing', async () => {
   await finish(client().backUpVolume('data', { target: 'disk', only: true }))
   fs.writeFileSync(live('large'), randomBytes(12 * MIB))
-  await changesNothing(() =>
-    assertFails('volume backup data --only --target disk', /backup target disk.* is full/),
-  )
+  await changesNothing(() => {
+    // restic leaves such a file if it is interrupted while it writes a pack.
+    fs.writeFileSync(`${largestPack()}-tmp-123`, 'partial')
+    return assertFails('volume backup data --only --target disk', /backup target disk.* is full/)
+  })
   fs.rmSync(live('large'))
 })
 
