@@ -5,6 +5,7 @@ import {
   freeOn,
   NOTICE_MS_MAX,
   type Node,
+  type NodeId,
   type Resources,
   type Taint,
 } from '../../../scheduler/index.ts'
@@ -24,10 +25,14 @@ import {
 } from './operation.ts'
 import { checkRemoval } from './quorum.ts'
 import { viewInputOf } from './view-input.ts'
+import { warnOfAbandonedData } from './volumes/abandoned-data.ts'
 import { evacuateVolumes } from './volumes/evacuation.ts'
 
 /** `moves` describes the volume moves that a drain has started. */
 export type NodeChange = Written & { readonly node: Node; readonly moves: readonly string[] }
+
+/** `warnings` names the data that stays on the node's disk. */
+type Departure = Written & { readonly warnings: readonly string[] }
 
 /** A node's name or id. */
 type Named = { readonly name: string }
@@ -114,16 +119,19 @@ export const nodeOperations = (deps: OperationDeps) => {
     }),
     /** Permanently removes a node that is not running from the cluster. */
     remove: operation('remove nodes', ADMIN, async (call, { name, isForced }: Removal) => {
-      const node = requireNode(await readForWrite(deps, call), name)
-      if (node.state === 'left') return { index: gateway.state().index, changed: false, node }
+      const state = await readForWrite(deps, call)
+      const node = requireNode(state, name)
+      if (node.state === 'left') return { index: gateway.state().index, changed: false, node, warnings: [] }
       checkRemoval(viewInputOf(deps), node, { isForced })
+      const warnings = warnOfAbandonedData(state, node.id)
       const index = await submit(deps, call, { type: 'node/Leave', id: node.id })
-      return { index, changed: true, node }
+      return { index, changed: true, node, warnings }
     }),
     /** Drains this node, removes it from the cluster, and stops its daemon. */
-    leave: operation('make nodes leave', ADMIN, async ({ caller }): Promise<Written> => {
+    leave: operation('make nodes leave', ADMIN, async ({ caller }): Promise<Departure> => {
+      const warnings = warnOfAbandonedData(gateway.state(), deps.node.id as NodeId)
       await deps.leave(authorOf(caller))
-      return { index: gateway.state().index, changed: true }
+      return { index: gateway.state().index, changed: true, warnings }
     }),
   }
 }

@@ -1,6 +1,7 @@
 /** `tutti volume promote`, and the volumes of nodes that are drained, leave or are removed, through the CLI and the API. */
 import { test } from 'uvu'
 import * as assert from 'uvu/assert'
+import { putRecord, REPOSITORY_KIND } from '../../../node/backups/records.ts'
 import {
   type Node,
   type NodeId,
@@ -166,6 +167,22 @@ test('a drain whose volume has no target changes nothing', async () => {
   await run('drain birch --detach')
   assert.match((await run('drain ash --move-volumes')).err, 'birch is drained; cedar is dead')
   assert.equal([row().status?.move, world.log.state.nodes.get(id('ash'))!.schedulable], [undefined, true])
+})
+
+test('leave and node rm name the backups and set-aside data that go with the node', async () => {
+  const { run, kill, row, commit } = await start('birch')
+  for (const name of ['ash', 'birch']) {
+    const [node, path] = [id(name), `volumes/shop/of-${name}`]
+    commit(putRecord(REPOSITORY_KIND, name, { target: 'nodes', node, path, keyId: 'k' }))
+    const { createdIndex } = row()
+    commit({ type: 'volume/ReportAside', name: 'data', createdIndex, node, added: `aside-${name}` })
+  }
+  const left = await run('leave --yes')
+  assert.match(left.err, /backups of volume shop\/of-ash:.*tutti volume backup.*data \(aside-ash\):/s)
+  kill('birch')
+  const removed = await run('node rm birch --force')
+  assert.match(removed.err, /backups of volume shop\/of-birch:.*data \(aside-birch\):/s)
+  assert.equal([left.code, removed.code], [0, 0])
 })
 
 test.run()

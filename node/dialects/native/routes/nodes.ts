@@ -35,13 +35,14 @@ export const nodeRoutes = ({ operations, peers, node }: DialectDeps): readonly R
     const message = result.changed
       ? `${result.node.name} is removed; its key is not admitted again`
       : `${result.node.name} is no longer a member`
-    return written({ ...result, message })
+    return written({ ...result, message: [message, ...result.warnings].join('\n') })
   }
 
   const leave: WriteHandler = async request => {
     await readFields(request, [])
     const result = await nodes.leave.run(callOf(request), undefined)
-    return written({ ...result, message: `${node.name} has moved its work away and left the cluster` })
+    const message = `${node.name} has moved its work away and left the cluster`
+    return written({ ...result, message: [message, ...result.warnings].join('\n') })
   }
 
   const setVoters: WriteHandler = async request => {
