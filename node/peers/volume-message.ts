@@ -19,7 +19,11 @@ const replicationQuestion = either(
     /** The response is `volumeSides`. */
     fields({ action: only('listAside') }),
   ),
-  fields({ action: only('removeAside'), name: text, label: text }),
+  either(
+    fields({ action: only('removeAside'), name: text, label: text }),
+    /** Asks whether the node still has the files that a restore replaced after `sinceMs`. The response is `volume`. */
+    fields({ action: only('confirmReplaced'), name: text, sinceMs: number }),
+  ),
 )
 
 export const volumeQuestion = either(storeQuestion, replicationQuestion)

@@ -17,7 +17,7 @@ import type { AuthorizeRead } from '../files/volume-files.ts'
 import type { MoverDeps } from '../mover.ts'
 import { type Context, findVolume, type KnownVolume, type ReplicationDeps, requireVolume } from './context.ts'
 import { isAsideLabel, parseAsideLabel } from './labels.ts'
-import { logEpochOf } from './last-copy.ts'
+import { hasReplacedFiles, logEpochOf } from './last-copy.ts'
 import { openLedger } from './ledger.ts'
 import { activatePending, hasDiverged } from './live-files.ts'
 import { findTransferProblem, type MoveProgress, preCopy, receiveMove } from './move.ts'
@@ -132,6 +132,8 @@ const answer = async (
     case 'verify':
       await checkSource(context, [call.name])
       return done
+    case 'confirmReplaced':
+      return { ...done, isDone: await hasReplacedFiles(context, call.name, call.sinceMs) }
     case 'listAside': {
       const sides = ((await (await context.files())?.sides()) ?? []).filter(({ label }) =>
         isAsideLabel(label),

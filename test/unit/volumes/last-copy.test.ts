@@ -55,11 +55,25 @@ test('a restore sets the standby copy aside if the node with the replaced files 
   }
 })
 
+test('a restore sets the standby copy aside if a node that is alive has lost the replaced files', async () => {
+  for (const node of ['ash', 'birch', 'cedar'] as const) {
+    const cluster = await withStandby()
+    cluster.disks.ash.live.clear()
+    cluster.disks.ash.sides.set('data aside-19700101T000000Z', Buffer.from('unrelated'))
+    await restoreOn(cluster, node)
+    await cluster.pass(1_000)
+    assert.equal([cluster.live(node), cluster.sides('birch', 'aside-')], ['backup', ['first']], node)
+  }
+})
+
 test('a restore keeps no standby copy if the replaced files are set aside on their node', async () => {
-  const cluster = await withStandby()
-  await restoreOn(cluster, 'ash')
-  await cluster.until('the next copy', () => cluster.copy('birch') === 'backup')
-  assert.equal([cluster.sides('ash', 'aside-'), cluster.sides('birch', 'aside-')], [['first'], []])
+  for (const node of ['ash', 'cedar'] as const) {
+    const cluster = await withStandby()
+    await restoreOn(cluster, node)
+    await cluster.until('the next copy', () => cluster.copy('birch') === 'backup')
+    await cluster.until('the replaced files', () => cluster.status().setAside !== undefined)
+    assert.equal([cluster.sides('ash', 'aside-'), cluster.sides('birch', 'aside-')], [['first'], []], node)
+  }
 })
 
 test('a cluster that was restored from an earlier state promotes the newest copy, wherever the node is killed', async () => {
