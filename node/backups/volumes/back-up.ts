@@ -136,6 +136,7 @@ const upload = async (
   const facts = {
     atMs: Math.floor(capture.asOfMs),
     bytes: await measureBytes(path, signal),
+    diskBytes: await measureBytes(path, signal, 'disk'),
     group: order.names.filter(name => name !== volume),
   }
   const tags = [...formatTags(facts), ...(order.isScheduled ? [scheduleTagOf(row)] : [])]

@@ -1,15 +1,14 @@
 /** Downloads a backup into a side directory of a volume, and verifies it. The live files are not touched. */
-import { readdir, rename, statfs } from 'node:fs/promises'
+import { readdir, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pause } from '../../async/stream.ts'
 import { Failure } from '../../diagnostics/errors.ts'
+import { measureSpareBytes } from '../../volumes/files/disk-space.ts'
 import type { Repository } from '../targets/repository.ts'
 import type { JobDeps } from './job-deps.ts'
 import { measureBytes, repositoryPathOf } from './snapshots.ts'
 import { type Backup, type Report, shortIdOf } from './volume-backups.ts'
 
-/** A download stops before it leaves less than this for the live volumes and the Raft log. */
-const FREE_BYTES_MIN = 32 * 1024 * 1024
 const DISK_CHECK_MS = 200
 /** The pause between measurements of the download, for versions of restic that report no progress. */
 const MEASURE_EVERY_MS = 2_000
@@ -31,15 +30,10 @@ type Download = {
 const isAtLeast = ({ version }: Repository, minor: number): boolean =>
   version.major > 0 || version.minor >= minor
 
-const measureSpareBytes = async (path: string): Promise<number> => {
-  const { bavail, bsize } = await statfs(path)
-  return bavail * bsize - FREE_BYTES_MIN
-}
-
 const noSpace = ({ name, from }: Download): Failure =>
   new Failure('E_DISK_FULL', {
     message: `this node has too little disk space to restore volume ${name}`,
-    why: `the backup${from.bytes === null ? '' : ` has ${Math.ceil(from.bytes / 1024 ** 2)} MiB, and`} is downloaded beside the current files`,
+    why: `the backup${from.bytes === null ? '' : ` has ${Math.ceil(from.bytes / 1024 ** 2)} MiB, and`} is downloaded beside the current files, where it must leave a reserve for the live volumes`,
     try: 'free disk space, or choose another node with --on',
   })
 
@@ -76,7 +70,8 @@ const runRestore = async (
   const isSparse = isAtLeast(repository, SPARSE_SINCE)
   const hasProgress = isAtLeast(repository, PROGRESS_SINCE)
   // A sparse file may need far less than its size.
-  if ((await measureSpareBytes(into)) < (isSparse ? 0 : (from.bytes ?? 0))) throw noSpace(job)
+  const requiredBytes = (isSparse ? from.diskBytes : from.bytes) ?? 0
+  if ((await measureSpareBytes(into)) < requiredBytes) throw noSpace(job)
   const ended = new AbortController()
   const signal = AbortSignal.any([job.signal, ended.signal])
   const show = (doneBytes: number | null): void => {

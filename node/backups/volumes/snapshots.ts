@@ -4,6 +4,7 @@
  *
  *   at=MS         the instant of the capture, equal for a group
  *   bytes=N       the size of the files
+ *   disk=N        the disk space that the files use
  *   with=NAME     one for each other volume of the group, without the namespace
  *   schedule=ID   marks a scheduled backup. The id differs for a later volume of the same name, whose retention therefore
  *                 leaves this backup alone.
@@ -22,10 +23,12 @@ export const scheduleTagOf = ({ createdIndex, createdAtMs = 0 }: ClusterObject):
 export const formatTags = ({
   atMs,
   bytes,
+  diskBytes = null,
   group,
-}: Pick<Backup, 'atMs' | 'bytes' | 'group'>): readonly string[] => [
+}: Pick<Backup, 'atMs' | 'bytes' | 'diskBytes' | 'group'>): readonly string[] => [
   `at=${atMs}`,
   ...(bytes === null ? [] : [`bytes=${bytes}`]),
+  ...(diskBytes === null ? [] : [`disk=${diskBytes}`]),
   ...group.map(name => `with=${bareName(name)}`),
 ]
 
@@ -49,16 +52,21 @@ export const parseSnapshot = (
     snapshot: id,
     atMs,
     bytes: integer('bytes'),
+    diskBytes: integer('disk'),
     isScheduled: values('schedule').length > 0,
     group,
     location,
   }
 }
 
-/** Returns the apparent size of a directory tree, or null if it cannot be measured. Symbolic links are not followed. */
-export const measureBytes = (path: string, signal: AbortSignal): Promise<number | null> =>
+/** Returns the apparent size or the disk usage of a directory tree, or null on failure. Symbolic links are not followed. */
+export const measureBytes = (
+  path: string,
+  signal: AbortSignal,
+  kind: 'apparent' | 'disk' = 'apparent',
+): Promise<number | null> =>
   new Promise(resolve => {
-    execFile('du', ['-sb', '--', path], { signal }, (_error, output) => {
+    execFile('du', ['-s', kind === 'disk' ? '-B1' : '-b', '--', path], { signal }, (_error, output) => {
       const [digits] = /^\d+/.exec(output) ?? []
       resolve(digits === undefined ? null : Number(digits))
     })

@@ -14,6 +14,8 @@ export type Backup = {
   /** The instant of the capture. It is the same for all backups of a group. */
   readonly atMs: number
   readonly bytes: number | null
+  /** The disk space of the files, which does not include the holes of sparse files. */
+  readonly diskBytes?: number | null
   readonly isScheduled: boolean
   /** The other volumes of the same capture. */
   readonly group: readonly string[]

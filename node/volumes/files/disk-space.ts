@@ -17,6 +17,12 @@ const measure = async (path: string): Promise<{ freeBytes: number; reserveBytes:
   }
 }
 
+/** Returns how many bytes a copy may still write to the file system of `path`. Negative within the reserve. */
+export const measureSpareBytes = async (path: string): Promise<number> => {
+  const { freeBytes, reserveBytes } = await measure(path)
+  return freeBytes - reserveBytes
+}
+
 const diskFull = (path: string, requiredBytes: number, freeBytes: number): Failure =>
   new Failure('E_DISK_FULL', {
     message: 'there is not enough disk space for a copy of the volume',
