@@ -143,12 +143,12 @@ export const startVolumeMover = (deps: MoverDeps): (() => void) => {
     return true
   }
 
-  /** Shows the error to the user, whose pods are stopped until the transfer succeeds or the move is cancelled. */
+  /** Reports every failure, because the log cancels a move that keeps failing, so that its pods can start again. */
   const reportFailure = async (names: readonly string[], thrown: unknown): Promise<never> => {
     const rows = names.flatMap(name => VOLUME_KIND.get(consensus.state(), name) ?? [])
     const move = rows[0]?.status?.move
     const error = messageOf(thrown)
-    if (move?.to === self && move.error !== error && !stopped.signal.aborted) {
+    if (move?.to === self && !stopped.signal.aborted) {
       const report = { volumes: rows.map(volumeRefOf), node: self, id: move.id, error, atMs: clock.wallMs() }
       await consensus
         .submit({ type: 'volume/ReportMove', step: 'failed', ...report }, { timeoutMs: SUBMIT_TIMEOUT_MS })

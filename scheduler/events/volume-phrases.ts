@@ -2,7 +2,7 @@
 import type { NodeId } from '../model/node.ts'
 import type { VolumeStatus } from '../model/volume.ts'
 import { isSame } from '../primitives/canonical.ts'
-import { amount } from '../primitives/phrases.ts'
+import { amount, shortened } from '../primitives/phrases.ts'
 import { type VolumeObject, volumeStatusOf } from '../rules/volumes/status.ts'
 import { spanOf } from '../rules/workloads/batch-phrases.ts'
 import type { State } from '../state/state.ts'
@@ -88,6 +88,11 @@ export const volumePhrases = (
     case 'volume/ReportMove':
       return [
         ...when(command.step === 'done', 'moved', `to ${owner}`),
+        ...when(
+          command.step === 'failed' && status.move === undefined,
+          'staying',
+          `its move to ${nameOf(command.node)} kept failing, and was cancelled: ${shortened(command.error ?? '')}`,
+        ),
         ...when(
           status.move?.error && !old.move?.error,
           'move-failed',

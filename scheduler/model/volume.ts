@@ -139,6 +139,8 @@ export type VolumeMove = {
   readonly id: number
   readonly sinceMs: number
   readonly error?: string
+  /** When the final transfer first failed. */
+  readonly failingSinceMs?: number
 }
 
 export type BackupStatus = {

@@ -70,7 +70,7 @@ export type VolumeCommand =
   | (Guarded & { readonly type: 'volume/Move'; readonly to: NodeId | null })
   /**
    * Sent by the target of the move `id`. `ready` sets `movingTo`, which stops the pods. `done` makes the target the
-   * volumes' node. `failed` records `error`, and the move continues.
+   * volumes' node. `failed` records `error`, and cancels a move whose final transfer has been failing for a minute.
    */
   | (Guarded & {
       readonly type: 'volume/ReportMove'

@@ -28,8 +28,8 @@ export const waitForVolumes = async (nodes: readonly string[], session: CommandC
       if (move.to === null)
         throw new Failure('E_CONFLICT', {
           message: `volume ${move.name} stays on ${move.node}`,
-          why: 'its move was cancelled, or the volume is new',
-          try: 'repeat the command',
+          why: 'its move was cancelled, as after repeated failures (tutti events), or the volume is new',
+          try: `repeat the command, or let its pods start there again: tutti activate ${move.node}`,
         })
       const line = describeMove(move)
       if (printed.get(move.name) !== line) terminal.note(`${errorStyle.state('moving')} ${line}\n`)

@@ -16,6 +16,8 @@ const POLL_MS = 250
 const TIMEOUT_MS = 24 * 3_600_000
 /** How long a move may fail without progress before the command gives up. It covers several retries by the target. */
 const FAILING_MS_MAX = 30_000
+/** Longer while the pods are stopped, because the cluster then cancels the move after a minute. */
+const SWITCH_FAILING_MS_MAX = 120_000
 
 const PHASES = {
   'fetching-images': 'fetching the images while the pods run',
@@ -64,15 +66,24 @@ const keepsFailing = ({ name, node, to, phase, error }: VolumeMoveView): Failure
     try: `fix that, and the move continues; or cancel it: tutti volume move ${name} ${node}`,
   })
 
+const cancelledAfter = ({ name, node, to, error }: VolumeMoveView): Failure =>
+  new Failure('E_CONFLICT', {
+    message: `the move to ${to} was cancelled after a failure, and volume ${name} stays on ${node}`,
+    why: error ?? '',
+    try: `fix that, and repeat the move; its pods start on ${node} again, unless that node is drained`,
+  })
+
 /** Resolves when the volume is on the target node. Throws E_CONFLICT if the move is cancelled or keeps failing. */
 const untilMoved = async (name: string, target: string, session: CommandContext): Promise<void> => {
   const progress = createProgress(session)
   let advancedMs = performance.now()
   let mostBytes = 0
+  let last: VolumeMoveView | undefined
   try {
     for (;;) {
       const move = await fetchMove(name, session)
       if (move?.node === target && move.to === null) return
+      if (move?.to === null && last?.error != null && move.node === last.node) throw cancelledAfter(last)
       if (move?.to !== target)
         throw new Failure('E_CONFLICT', {
           message: `volume ${name} is no longer moving to ${target}`,
@@ -83,9 +94,11 @@ const untilMoved = async (name: string, target: string, session: CommandContext)
           try: 'tutti volume ls',
         })
       progress.show(move)
+      last = move
       if (move.error === null || (move.receivedBytes ?? 0) > mostBytes) advancedMs = performance.now()
       mostBytes = Math.max(mostBytes, move.receivedBytes ?? 0)
-      if (performance.now() - advancedMs > FAILING_MS_MAX) throw keepsFailing(move)
+      const failingMsMax = move.phase === 'switching' ? SWITCH_FAILING_MS_MAX : FAILING_MS_MAX
+      if (performance.now() - advancedMs > failingMsMax) throw keepsFailing(move)
       await pause(POLL_MS, undefined, { signal: session.signal })
     }
   } finally {

@@ -19,6 +19,9 @@ import {
 type Move = Extract<Command, { type: 'volume/Move' }>
 type ReportMove = Extract<Command, { type: 'volume/ReportMove' }>
 
+/** How long stopped pods wait for a final transfer that keeps failing. */
+const FAILING_MS_MAX = 60_000
+
 export const moveVolumes = (tables: Tables, { volumes, to }: Move, step: ApplyContext): Refusal | null => {
   const rows = findGuarded(tables, volumes)
   if ('code' in rows) return rows
@@ -49,11 +52,18 @@ export const reportMove = (tables: Tables, command: ReportMove, step: ApplyConte
       return refuseVolume(spec.name, `no longer moves to node ${nodeNameOf(tables, node)}`)
   const [user] = command.step === 'done' ? findVolumeUsers(tables, rows) : []
   if (user) return refuseVolume(volumes[0]!.name, `is still in use by ${slotKey(user.workload, user.slot)}`)
+  const { spec, status } = rows[0]!
+  const isFinalFailure = command.step === 'failed' && spec.movingTo === node
+  const failingSinceMs = isFinalFailure ? (status?.move?.failingSinceMs ?? step.atMs) : undefined
   for (const row of rows) {
     const move = patched(row.status!.move!, {
       error: command.step === 'failed' ? shortened(error) : undefined,
+      failingSinceMs,
     })
-    if (command.step === 'failed') writeStatus(tables, row, { move })
+    // Only a failure cancels the move, so a retry that makes progress may take any time.
+    if (failingSinceMs !== undefined && step.atMs - failingSinceMs >= FAILING_MS_MAX)
+      writeBinding(tables, row, { binding: { node: row.spec.node }, status: { move: undefined } }, step)
+    else if (command.step === 'failed') writeStatus(tables, row, { move })
     else if (command.step === 'ready')
       writeBinding(tables, row, { binding: { node: row.spec.node, movingTo: node }, status: { move } }, step)
     else writeBinding(tables, row, { binding: { node }, status: statusAfterMove(row, node) }, step)

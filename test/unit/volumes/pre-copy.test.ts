@@ -112,4 +112,24 @@ test('a cluster with an earlier version moves a volume as a tar archive', async 
   assert.equal([cluster.live('birch'), cluster.disks.birch.ledger], ['first', ''])
 })
 
+test('a move whose final transfer keeps failing is cancelled, and the pod resumes on its files', async () => {
+  const cluster = new ReplicaCluster(['data', 'wal'])
+  move(cluster, 'birch')
+  await untilReady(cluster)
+  // The source stays alive in the state, as when only the target cannot reach it.
+  cluster.kill('ash')
+  cluster.runPods()
+  await cluster.until('the first failure', () => cluster.status().move?.error !== undefined)
+  await cluster.pass(50_000)
+  assert.is(cluster.row().spec.movingTo, id('birch'), 'a short fault does not cancel the move')
+  await cluster.until('the cancellation', () => cluster.status().move === undefined)
+  cluster.runPods()
+  assert.equal(
+    [cluster.world.running('db').map(({ node }) => node), cluster.live('ash'), cluster.status('wal').move],
+    [[id('ash')], 'first', undefined],
+  )
+  const event = cluster.world.events.find(({ verb }) => verb === 'staying')
+  assert.match(event?.text ?? '', /its move to birch kept failing, and was cancelled: .*ash/)
+})
+
 test.run()
