@@ -62,6 +62,16 @@ export const writableOf = (stream: Stream, on: { onDrain(): void; onClose(): voi
   }
 }
 
+/**
+ * libp2p delivers the buffered data first, and resumes yamux afterwards, even if the reader has paused again meanwhile.
+ * Yamux would then keep granting windows to the peer, until the read buffer overflows and the stream is reset.
+ */
+const resume = (stream: Stream): void => {
+  if (stream.readStatus !== 'paused') return
+  stream.resume()
+  if (stream.readStatus === 'paused') (stream as Stream & { sendPause(): void }).sendPause()
+}
+
 export const pipeOf = (stream: Stream, bytesMax: number, onMalformed: (reason: string) => void): Pipe => {
   let sink: PipeSink | null = null
   let isClosed = false
@@ -88,9 +98,7 @@ export const pipeOf = (stream: Stream, bytesMax: number, onMalformed: (reason: s
     pause: () => {
       if (stream.readStatus === 'readable') stream.pause()
     },
-    resume: () => {
-      if (stream.readStatus === 'paused') stream.resume()
-    },
+    resume: () => resume(stream),
     attach(given) {
       sink = given
       const onFrame = (payload: Uint8Array): void => {

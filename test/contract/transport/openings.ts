@@ -124,7 +124,14 @@ export const openings = (story: Story): void => {
     // No frames flow until the reader attaches.
     await new Promise(resolve => setTimeout(resolve, 300))
     assert.ok(sent < count / 2, `${sent} of ${count} chunks were sent to a reader that reads none`)
-    const end = use(pipe)
+    // Attaching resumes the pipe, and this reader pauses it again at the first frame that was buffered.
+    let isSlow = true
+    const end = use(pipe, () => isSlow && pipe.pause())
+    await until('the first chunk', () => end.received.length > 0)
+    await new Promise(resolve => setTimeout(resolve, 300))
+    assert.ok(sent < count / 2, `${sent} of ${count} chunks were sent to a reader that has paused again`)
+    isSlow = false
+    pipe.resume()
     await until('all chunks', () => end.received.length === count)
     assert.ok(
       end.received.every(text => text === chunk),
