@@ -18,6 +18,8 @@ const TIMEOUT_MS = 24 * 3_600_000
 const FAILING_MS_MAX = 30_000
 /** Longer while the pods are stopped, because the cluster then cancels the move after a minute. */
 const SWITCH_FAILING_MS_MAX = 120_000
+/** Each attempt counts from zero, and receives the list of files again. What it receives beyond this is new data. */
+const REPEATED_BYTES_MAX = 64 * 1024 * 1024
 
 const PHASES = {
   'fetching-images': 'fetching the images while the pods run',
@@ -73,11 +75,24 @@ const cancelledAfter = ({ name, node, to, error }: VolumeMoveView): Failure =>
     try: `fix that, and repeat the move; its pods start on ${node} again, unless that node is drained`,
   })
 
+/** Returns a check for each poll. The last error stays in the status while the target tries again. */
+export const watchAdvance = (): ((move: Pick<VolumeMoveView, 'error' | 'receivedBytes'>) => boolean) => {
+  let mostBytes = 0
+  let lastBytes = 0
+  return ({ error, receivedBytes }) => {
+    const bytes = receivedBytes ?? 0
+    const hasGrown = bytes > lastBytes && bytes > Math.min(mostBytes, REPEATED_BYTES_MAX)
+    mostBytes = Math.max(mostBytes, bytes)
+    lastBytes = bytes
+    return error === null || hasGrown
+  }
+}
+
 /** Resolves when the volume is on the target node. Throws E_CONFLICT if the move is cancelled or keeps failing. */
 const untilMoved = async (name: string, target: string, session: CommandContext): Promise<void> => {
   const progress = createProgress(session)
   let advancedMs = performance.now()
-  let mostBytes = 0
+  const isAdvancing = watchAdvance()
   let last: VolumeMoveView | undefined
   try {
     for (;;) {
@@ -95,8 +110,7 @@ const untilMoved = async (name: string, target: string, session: CommandContext)
         })
       progress.show(move)
       last = move
-      if (move.error === null || (move.receivedBytes ?? 0) > mostBytes) advancedMs = performance.now()
-      mostBytes = Math.max(mostBytes, move.receivedBytes ?? 0)
+      if (isAdvancing(move)) advancedMs = performance.now()
       const failingMsMax = move.phase === 'switching' ? SWITCH_FAILING_MS_MAX : FAILING_MS_MAX
       if (performance.now() - advancedMs > failingMsMax) throw keepsFailing(move)
       await pause(POLL_MS, undefined, { signal: session.signal })
