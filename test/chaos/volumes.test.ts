@@ -7,7 +7,7 @@ const test = suite<{ scenario: Scenario }>('databases')
 
 test.before(async context => {
   // On a starved machine, a copy may be minutes old. All writes before the copy must survive in any case.
-  context.scenario = await openScenario({ megabytes: 5, copyEveryS: 5, maxDataLossS: 300 })
+  context.scenario = await openScenario({ megabytes: 5, copyEveryS: 3, maxDataLossS: 300 })
 })
 
 test.after(async context => {
