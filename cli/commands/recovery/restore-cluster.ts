@@ -80,6 +80,7 @@ export const restoreCluster = async (
     `${rebuilt.clusterName} as of ${new Date(rebuilt.takenAtMs).toISOString()} is in ${directory}, with its secrets`,
     ...formatVolumes(rebuilt, self),
     `   start this node, ${name}, and then join the others: ${start}`,
+    '   the backup does not have the flags of the old nodes, such as --advertise and --api: give them again',
   ]
   session.terminal.note(`${session.errorStyle.done} ${lines.map(escapeLine).join('\n')}\n`)
   return 0

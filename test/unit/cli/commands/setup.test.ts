@@ -8,6 +8,7 @@ import { Flags } from '../../../../cli/command.ts'
 import { lastingFlags } from '../../../../cli/commands/setup/setup.ts'
 import { checkHost, type ServiceHost, startService } from '../../../../cli/commands/setup/start-service.ts'
 import type { Failure } from '../../../../node/diagnostics/errors.ts'
+import { parseCommands } from '../../../harness/docs/page-commands.ts'
 
 const SETTINGS = '# Settings\nHTTPS_PROXY=http://proxy\n'
 const JOINING = { flags: ['--name=birch'], join: { seeds: ['ash:7701'], token: 'the-token' } }
@@ -149,6 +150,18 @@ test('setup requires systemd and root, and never overrides the settings of a use
   assert.match((await failureOf(checkHost({ ...host, isRoot: false }))).hint ?? '', 'sudo')
   writeFileSync(file, 'TUTTI_START=--join ash:7701\n')
   assert.is((await failureOf(checkHost(host))).code, 'E_CONFLICT')
+})
+
+test('the recovery page sets up nodes as the tutorial does, whose firewall blocks the default address', () => {
+  const setupsOf = (page: string): string[] => {
+    const text = readFileSync(new URL(`../../../../cli/docs/${page}`, import.meta.url), 'utf8')
+    return parseCommands(text.match(/```console\n.*?```/gs)?.join('\n') ?? '')
+      .filter(({ command }) => command.includes('tutti setup'))
+      .map(({ host, command }) => `${host}: ${command}`)
+  }
+  const tutorial = setupsOf('getting-started/tutorial.md')
+  assert.is(tutorial.length, 3)
+  assert.equal(setupsOf('operations/recovery.md'), tutorial)
 })
 
 test.run()
