@@ -6,6 +6,7 @@
 import { isEnded } from '../model/lifecycle.ts'
 import type { NodeId } from '../model/node.ts'
 import type { WorkloadSpec } from '../model/workload.ts'
+import { VOLUME_KIND } from '../objects/kinds.ts'
 import { explainVolumeWait } from '../rules/volumes/promotion.ts'
 import { exclusiveVolumes } from '../rules/workloads/shared-storage.ts'
 import { awaitsActivation, nodesOfVolume, ownVolumes } from '../rules/workloads/volumes.ts'
@@ -86,6 +87,8 @@ export class VolumeBindings {
     const what = `its volume ${first.volume} is on node ${this.#nameOf(home)}`
     if (node !== null) return node === home ? null : `${what}, and not on ${this.#nameOf(node)}`
     const row = this.#columns.rowOf.get(home)
+    if (row === undefined && VOLUME_KIND.get(this.#state, first.volume)?.status?.backup?.last !== undefined)
+      return `${what}, which has left the cluster: it waits for the restore of a backup. If none is in progress: tutti volume restore`
     if (row === undefined)
       return `${what}, which has left the cluster: move the volume to another node, or remove it`
     const why = whyNot(row)

@@ -93,4 +93,17 @@ test('a backup is overdue an hour after its time, until one succeeds', () => {
   assert.equal(world.eventVerbs('volume/data').slice(-3), ['backup-failed', 'backup-overdue', 'backed-up'])
 })
 
+test('a pod whose volume has only a backup left is pointed to it, not to the removal of the volume', () => {
+  const world = VolumeWorld.of({ backup: { schedule: '0 * * * *', keep: { last: 1 } } })
+  const last = { id: 'b1', atMs: world.nowMs, bytes: 1, addedBytes: 1 }
+  const { createdIndex } = world.row()
+  world.ok({ type: 'volume/BackedUp', name: 'data', createdIndex, node: id('ash'), last })
+  world.ok({ type: 'node/Leave', id: id('ash') }).settle()
+  const [workload] = world.state.workloads.values()
+  assert.match(
+    JSON.stringify(workload!.pending),
+    'has left the cluster: it waits for the restore of a backup',
+  )
+})
+
 test.run()
