@@ -51,6 +51,8 @@ export const measureBackups = async (
     'time of a backup: the whole command; peer: plain restic from the live files into a directory',
     "traffic of a backup: all that the host sends to the default target; peer: the first backup's",
   )
+  // A volume with a schedule keeps its capture between backups.
+  await databases.apply({ backup: { schedule: 'monthly' } })
   const owner = await databases.waitForWrites(0)
   const { directory } = databases.cluster.lab
   const files = databases.livePath(owner, 'postgresql')

@@ -56,7 +56,7 @@ const runPgbench = async (
   const command = [
     ...['taskset', '-c', `0-${cpuCount - 1}`],
     ...databases.clientCommand('pgbench', pod.ownAddress!, 5_432),
-    ...['--no-vacuum', '--client', String(CLIENTS), '--time', String(seconds), ...options],
+    ...['--no-vacuum', '--client', String(CLIENTS), '--time', String(seconds), ...options, 'postgres'],
   ]
   const [sinceMs, busyMs] = [Date.now(), readBusyMs(cpuCount)]
   const output = await owner.execute(command, STEP_TIMEOUT_MS)
@@ -97,7 +97,7 @@ const settle = async (databases: Databases, hasCopies: boolean): Promise<void> =
 
 export const measureCopies = async (
   databases: Databases,
-  { isQuick }: BenchOptions,
+  { isQuick, trials }: BenchOptions,
   report: Report,
 ): Promise<void> => {
   const allCount = listCpus().length
@@ -114,7 +114,7 @@ export const measureCopies = async (
   await databases.waitForCopy(0)
   for (const { name, options, rounds } of LOADS) {
     const [withCopies, without]: [Round[], Round[]] = [[], []]
-    for (const hasCopies of isQuick ? rounds.slice(0, 2) : rounds) {
+    for (const hasCopies of isQuick || trials === 1 ? rounds.slice(0, 2) : rounds) {
       report.progress('waiting until the standby has caught up')
       for (const host of databases.hosts) pin(host, `0-${allCount - 1}`)
       await settle(databases, hasCopies)

@@ -21,8 +21,9 @@ const measureMoves = async (
 ): Promise<void> => {
   report.note('a move: the longest time between two commits of a writer with 20 a second; peer: the target')
   for (let trial = 0; trial < (trials ?? 2); trial++) {
+    // An earlier case may have held the writer until now.
+    const owner = await databases.waitForWrites(Date.now())
     const sinceMs = Date.now()
-    const owner = await databases.waitForWrites(sinceMs)
     const target = databases.hosts[owner.number % databases.hosts.length]!
     report.progress(`moving from ${owner.name} to ${target.name}`)
     await databases.tutti(['volume', 'move', 'postgresql', target.name])

@@ -27,6 +27,7 @@ export type Policy = {
   readonly replicas?: number
   readonly copyEvery?: string
   readonly maxDataLoss?: string
+  readonly backup?: { readonly schedule: string }
 }
 
 export class Databases {
@@ -50,7 +51,7 @@ export class Databases {
   static async open(setup: Setup): Promise<Databases> {
     const cluster = await LabCluster.found(3, {
       hasEngine: true,
-      // The flags of `cli/bin.mjs`, which the lab bypasses. They decide what a bulk transfer costs.
+      // The flags of `cli/bin.mjs`, which the test runner's launcher bypasses. They decide what a bulk transfer costs.
       nodeEnv: { NODE_OPTIONS: '--expose-gc --v8-pool-size=2 --max-semi-space-size=8' },
       labelsOf: number => [`zone=z${number}`],
       ...(setup.engineDisk === undefined ? {} : { engineDisk: setup.engineDisk }),
