@@ -84,7 +84,7 @@ export const BENCHMARKS: Readonly<Record<string, Benchmark>> = {
     load: async () => (await import('../volumes/volumes.ts')).benchVolumes,
     quick: { trials: 1 },
     quickOmits:
-      'XFS, unless `--match xfs` selects it; 90 % of the database; 2 of 4 rounds of pgbench, which last 15 s',
+      'XFS, unless `--match xfs` selects it; 90 % of the database; 2 of 6 rounds of pgbench, which last 15 s',
     isOptIn: true,
   },
   dashboard: {
