@@ -9,7 +9,7 @@ import type { WorkloadSpec } from '../model/workload.ts'
 import { VOLUME_KIND } from '../objects/kinds.ts'
 import { explainVolumeWait } from '../rules/volumes/promotion.ts'
 import { exclusiveVolumes } from '../rules/workloads/shared-storage.ts'
-import { awaitsActivation, nodesOfVolume, ownVolumes } from '../rules/workloads/volumes.ts'
+import { awaitsActivation, hasVolumes, nodesOfVolume, ownVolumes } from '../rules/workloads/volumes.ts'
 import type { State } from '../state/state.ts'
 import type { Check } from './check.ts'
 import type { NodeColumns } from './columns.ts'
@@ -33,6 +33,7 @@ export class VolumeBindings {
 
   /** Returns the check that pins the slot to the node of its volumes, or null if its pod may run on any node. */
   checkOf(spec: WorkloadSpec, slot: number): Check | null {
+    if (!hasVolumes(spec)) return null
     const held = this.#heldBy(spec, slot)
     const [first] = held
     if (first === undefined) return null
@@ -52,6 +53,7 @@ export class VolumeBindings {
 
   /** Binds the slot's volumes to the node. */
   take(spec: WorkloadSpec, slot: number, node: NodeId): void {
+    if (!hasVolumes(spec)) return
     for (const name of this.#volumesOf(spec, slot)) this.#nodesOf(name).add(node)
   }
 

@@ -26,7 +26,7 @@ import { PodTopology } from '../../rules/pods/pod-topology.ts'
 import { canRunAlongside, inGeneration } from '../../rules/pods/replacement.ts'
 import { mayOutliveNode } from '../../rules/pods/stalled-node.ts'
 import { exclusiveVolumes } from '../../rules/workloads/shared-storage.ts'
-import { awaitsActivation, nodesOfVolume, ownVolumes } from '../../rules/workloads/volumes.ts'
+import { awaitsActivation, hasVolumes, nodesOfVolume, ownVolumes } from '../../rules/workloads/volumes.ts'
 import type { Refusal } from '../../state/commands.ts'
 import type { Plan, PlanChange } from '../../state/plan-changes.ts'
 import { podsOfNode, podsOfSlot, requestsOnNode, slotKey, type Tables } from '../../state/tables.ts'
@@ -235,6 +235,7 @@ export class PlanCheck {
 
   /** Each volume must be unbound or bound to the pod's node, and no pod on another node may be using it. */
   #checkVolumes(pod: NewPod, { spec }: Workload, facts: Facts): Refusal | null {
+    if (!hasVolumes(spec)) return null
     const volumes = [ownVolumes, exclusiveVolumes].flatMap(list => list(this.#tables, spec, pod.slot))
     if (volumes.length === 0) return null
     this.#volumeNodes ??= this.#volumeUsers()

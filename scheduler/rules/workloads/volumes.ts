@@ -4,6 +4,7 @@
  * rules.
  */
 
+import type { ContainerSpec } from '../../model/container.ts'
 import type { MountSource } from '../../model/mount.ts'
 import type { NodeId } from '../../model/node.ts'
 import type { Pod } from '../../model/pod.ts'
@@ -41,11 +42,12 @@ export const ownVolumes = (
   { name: workload, pod }: Pick<WorkloadSpec, 'name' | 'pod'>,
   slot: number,
 ): readonly string[] => {
+  if (!pod.containers.some(mountsVolume)) return NONE
   const names = new Set<string>()
   for (const { mounts = [] } of pod.containers)
     for (const { source } of mounts)
       if ('volume' in source && source.nfs === undefined) names.add(volumeNameOf(workload, slot, source))
-  return names.size === 0 ? NONE : [...names].filter(name => !isShared(state, name)).sort()
+  return [...names].filter(name => !isShared(state, name)).sort()
 }
 
 const isShared = (state: Pick<State, 'objects'>, name: string): boolean =>
@@ -59,8 +61,10 @@ export const volumesOfOthers = ({ containers }: WorkloadSpec['pod']): readonly s
     ),
   )
 
-export const hasVolumes = ({ pod }: Pick<WorkloadSpec, 'pod'>): boolean =>
-  pod.containers.some(({ mounts = [] }) => mounts.some(({ source }) => 'volume' in source))
+export const hasVolumes = ({ pod }: Pick<WorkloadSpec, 'pod'>): boolean => pod.containers.some(mountsVolume)
+
+const mountsVolume = ({ mounts }: ContainerSpec): boolean =>
+  mounts?.some(({ source }) => 'volume' in source) ?? false
 
 /** Whether the workload has per-slot volumes, whose names contain the workload's name. */
 export const hasSlotVolumes = ({ pod }: Pick<WorkloadSpec, 'pod'>): boolean =>
