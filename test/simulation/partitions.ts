@@ -5,6 +5,7 @@
 import type { WorkloadSpec } from '../../scheduler/index.ts'
 import { type Prng, prng } from '../harness/prng.ts'
 import type { Check } from './checkers/checker.ts'
+import { freeze } from './faults/freeze.ts'
 import type { Machine } from './world/machine.ts'
 import { World } from './world/world.ts'
 
@@ -132,18 +133,8 @@ const injectFault = (world: World, rng: Prng): (() => void) => {
         heal?.()
       }
     }
-    case 'frozen': {
-      if (one.program === null || one.isPaused) return () => undefined
-      one.isPaused = true
-      one.clock.pause()
-      network.setFrozen(one.id, true)
-      return () => {
-        if (!one.isPaused) return
-        one.isPaused = false
-        one.clock.resume()
-        network.setFrozen(one.id, false)
-      }
-    }
+    case 'frozen':
+      return freeze(world, one)
     case 'killed':
       return kill()
     case 'killed and cut off': {

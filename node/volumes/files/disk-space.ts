@@ -9,17 +9,21 @@ const RESERVE_SHARE = 0.05
 const RESERVE_BYTES_MAX = 2_048 * MIB
 const POLL_MS = 500
 
-const measure = async (path: string): Promise<{ freeBytes: number; reserveBytes: number }> => {
+const measure = async (
+  path: string,
+  share = RESERVE_SHARE,
+): Promise<{ freeBytes: number; reserveBytes: number }> => {
   const { bavail, blocks, bsize } = await statfs(path)
   return {
-    freeBytes: bavail * bsize,
-    reserveBytes: Math.min(RESERVE_BYTES_MAX, blocks * bsize * RESERVE_SHARE),
+    // Some FUSE file systems report no size.
+    freeBytes: blocks === 0 ? Number.POSITIVE_INFINITY : bavail * bsize,
+    reserveBytes: Math.min(RESERVE_BYTES_MAX, blocks * bsize * share),
   }
 }
 
 /** Returns how many bytes a copy may still write to the file system of `path`. Negative within the reserve. */
-export const measureSpareBytes = async (path: string): Promise<number> => {
-  const { freeBytes, reserveBytes } = await measure(path)
+export const measureSpareBytes = async (path: string, reserveShare?: number): Promise<number> => {
+  const { freeBytes, reserveBytes } = await measure(path, reserveShare)
   return freeBytes - reserveBytes
 }
 

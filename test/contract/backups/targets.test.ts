@@ -211,14 +211,19 @@ test('the lock of a killed restic does not block the next run', async () => {
 })
 
 test("the tunnel's port forwards nothing without its password", async () => {
-  const transport = { open: () => assert.unreachable('no stream is opened') as never }
-  const tunnel = await openTunnel({ transport, node: birch.facts, target: 'nodes', path: PATH })
-  const url = `http://${tunnel.env.RESTIC_REPOSITORY?.split('@')[1]}config`
-  const status = await fetch(url, { headers: { authorization: `Basic ${btoa('tutti:guess')}` } }).catch(
-    () => null,
-  )
+  let openedCount = 0
+  const open = (): Promise<never> => Promise.reject(new Error(`stream ${++openedCount} has no peer`))
+  const tunnel = await openTunnel({ transport: { open }, node: birch.facts, target: 'nodes', path: PATH })
+  const { host, pathname, username, password } = new URL(tunnel.env.RESTIC_REPOSITORY!.replace('rest:', ''))
+  /** The tunnel closes the connection in both cases, so only the count tells them apart. */
+  const countAfter = async (guess: string): Promise<number> => {
+    const headers = { authorization: `Basic ${btoa(`${username}:${guess}`)}` }
+    await fetch(`http://${host}${pathname}config`, { headers }).catch(() => undefined)
+    return openedCount
+  }
+  const counts = [await countAfter('guess'), await countAfter(password)]
   tunnel.close?.()
-  assert.equal([status, tunnel.broken?.aborted], [null, false])
+  assert.equal(counts, [0, 1])
 })
 
 test('the target of another cluster is rejected', async () => {

@@ -1,5 +1,6 @@
 /** The faults that strike one chosen machine in the simulation of volume failover. */
 import type { Prng } from '../../harness/prng.ts'
+import { freeze } from '../faults/freeze.ts'
 import type { Machine } from '../world/machine.ts'
 import type { World } from '../world/world.ts'
 
@@ -39,19 +40,6 @@ export const healAfter = ({ timeline }: World, delayMs: number, heal: Heal): Hea
   }
   timeline.plan(delayMs, once)
   return once
-}
-
-const freeze = ({ network }: World, machine: Machine): Heal => {
-  if (machine.program === null || machine.isPaused) return all()
-  machine.isPaused = true
-  machine.clock.pause()
-  network.setFrozen(machine.id, true)
-  return () => {
-    if (!machine.isPaused) return
-    machine.isPaused = false
-    machine.clock.resume()
-    network.setFrozen(machine.id, false)
-  }
 }
 
 const flap = ({ timeline }: World, rng: Prng, cut: () => Heal): Heal => {

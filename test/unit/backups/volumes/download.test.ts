@@ -6,6 +6,7 @@ import * as assert from 'uvu/assert'
 import { download } from '../../../../node/backups/volumes/download.ts'
 import { parseSnapshot } from '../../../../node/backups/volumes/snapshots.ts'
 import { Failure } from '../../../../node/diagnostics/errors.ts'
+import { assertSpace, measureSpareBytes } from '../../../../node/volumes/files/disk-space.ts'
 import { startWorld, withJobs } from './fake-jobs.ts'
 
 const GIB = 1024 ** 3
@@ -39,6 +40,12 @@ test('a restore that would use the reserve is rejected before its download, and 
       const outcome = await download({ ...deps, targets }, job).catch(thrown => thrown.code)
       assert.is(outcome, code, `${sizeGib} GiB with restic 0.${minor}`)
     })
+})
+
+test('a file system that reports no size does not count as full', async () => {
+  replaceStatfs(async () => ({ bsize: 4_096, blocks: 0, bavail: 0 }))
+  await assertSpace('/', GIB)
+  assert.is(await measureSpareBytes('/'), Number.POSITIVE_INFINITY)
 })
 
 test.run()
